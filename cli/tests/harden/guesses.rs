@@ -129,3 +129,43 @@ int main() { count_start(); std::thread other(work, 1); work(0); other.join(); }
     assert!(!said.out.contains("protects starts"), "{}", said.out);
     sandbox.shell("ATOMFIX_OPTIONS=max_overhead=none ./hard").good();
 }
+
+/// The same for a program that is profiled itself.
+fn hardened_program(code: &str) -> (Sandbox, String) {
+    let sandbox = Sandbox::new();
+    sandbox.write("app.c", format!("{HEAD}{code}"));
+    sandbox.shell("atomfix cc -w -g -O2 -pthread app.c -o app; atomfix profile ./app --no-experiments --seed 1").good();
+    let said = sandbox.shell("atomfix harden ./app --no-experiments -v -o app.hard").has(0, &[]);
+    (sandbox, said.out)
+}
+
+#[test]
+fn a_program_gets_a_lock_for_a_static_that_never_ran_only_if_two_threads_can_reach_it() {
+    let code = "static int is_loaded, seen, last;
+static void check(int own) { seen = own; WORK if (seen != own) _exit(1); }
+static void note(int own) { last = own; WORK if (last != own) _exit(2); }
+static void *work(void *own) { for (int i = 0; i < 20000; i++) if (++*(int *)own && is_loaded) check(*(int *)own); return 0; }
+int main(int count, char **words) {
+  static int one, two = 1 << 20;
+  pthread_t other;
+  is_loaded = count > 1, pthread_create(&other, 0, work, &one), work(&two);
+  if (count > 2) note(count);
+  pthread_join(other, 0);
+}";
+    let (sandbox, summary) = hardened_program(code);
+    assert!(summary.contains("protects seen, which has no mutex") && !summary.contains("protects last"), "{summary}");
+    sandbox.shell("for _ in 1 2 3; do ATOMFIX_OPTIONS=max_overhead=none ./app.hard load; done").good();
+}
+
+#[test]
+fn a_program_gets_a_lock_for_a_field_that_its_thread_walks() {
+    let code = "void renew(struct poller *p) {
+  int *old = p->marks, *new = malloc(8);
+  new[0] = new[1] = 7, p->marks = new, p->size = 2;
+  if (old) old[0] = old[1] = 0;
+}
+int main(int count, char **words) { void *p = start(); usleep(9000); for (int i = 0; count > 1 && i < 500; i++) renew(p), usleep(20); stop(p); }";
+    let (sandbox, summary) = hardened_program(&format!("{POLLER}{code}"));
+    assert!(summary.contains("poller.marks"), "{summary}");
+    sandbox.shell("for _ in 1 2 3; do ATOMFIX_OPTIONS=max_overhead=none ./app.hard load; done").good();
+}

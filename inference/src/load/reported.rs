@@ -72,7 +72,7 @@ pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>>
         }
         Sign::Race(sides) => {
             let [(one, writes), (other, its_writes)] = sides.each_ref().map(|(sites, writes)| (frames(sites), *writes));
-            let frees = |stack: &Frames| stack[0].iter().any(|&point| code.call(point).is_some_and(|call| call.gives_back()));
+            let frees = |stack: &Frames| stack[0].iter().any(|&point| code.frees(point));
             let mut shown = race([(&one, writes), (&other, its_writes)], None);
             // A lock around a use and a free only puts one first. The fault is that the pointer was still in use.
             for (user, freer) in [(&one, &other), (&other, &one)].into_iter().filter(|(_, freer)| frees(freer)) {

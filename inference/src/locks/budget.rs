@@ -33,7 +33,8 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
     let mut all = Vec::from_iter(all.filter(|&(is_guess, _)| is_guess || context.execution.is_closed()));
     // Code that never ran costs no time, and would otherwise take all places.
     let has_run = |group: &Group| group.candidates.iter().any(|&n| context.execution.at(candidates[n].head()).ran);
-    let rank = |group: &Group| (group.evidence.first().copied(), !has_run(group), group.data.variables.is_empty());
+    let is_idle = |group: &Group| group.evidence.first() == Some(&Evidence::StaticState) && !has_run(group);
+    let rank = |group: &Group| (is_idle(group), group.evidence.first().copied(), !has_run(group), group.data.variables.is_empty());
     all.arrange_by(|(_, a), (_, b)| rank(a).cmp(&rank(b)).then(a.cost(context).total_cmp(&b.cost(context))));
     let (mut time, mut places) = (allowance(context, Evidence::Pair).ns, BTreeMap::new());
     let of_pairs = time * (SHORT_RUN / context.execution.events).clamp(SHARE_OF_PAIRS, 1.0);
@@ -57,7 +58,8 @@ pub(super) fn fit(context: &Context<'_>, lists: &mut [&mut Vec<Group>], candidat
 }
 
 /// A break is a guess if threads ran its code side by side, without a race on its data that the lock would remove. A lock by type taxes a
-/// whole program, so there it is one as soon as any threads have met. Nothing shows that threads share a field without a mutex.
+/// whole program, so there it is one as soon as any threads have met. Nothing shows that threads share a field without a mutex,
+/// or such a global of a profiled program.
 fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Group { data, .. }: &Group) -> bool {
     let (sites, is_wide) = (|| group.usage.keys().flat_map(|&point| totals.recorded(point)), group.key == Key::Type);
     let is_own = |site| shared.of_site(site).iter().any(|id| data.variables.contains_key(id));
@@ -66,5 +68,6 @@ fn is_guess(Context { totals, shared, execution, .. }: &Context<'_>, group @ Gro
     let taxes_all = is_wide && !execution.is_open() && !totals.conflicts.is_empty();
     let is_tested = || taxes_all || (sites().any(|at| totals.sites[&at].concurrent) && !sites().any(races));
     let is_weak = |own| matches!(own, Evidence::Publication | Evidence::Race | Evidence::Pair) || (own == Evidence::Break && is_tested());
-    group.evidence.iter().all(|&own| is_weak(own) || (own == Evidence::StaticState && group.key == Key::Object))
+    let is_unproven = group.key == Key::Object || !execution.is_open();
+    group.evidence.iter().all(|&own| is_weak(own) || (own == Evidence::StaticState && is_unproven))
 }

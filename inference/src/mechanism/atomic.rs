@@ -120,8 +120,7 @@ fn is_update(context: &Context<'_>, Frontier { function, head, tail }: Frontier)
 }
 
 pub(crate) fn is_free(context: &Context<'_>, point: Point) -> bool {
-    context.totals.sites.contains_key(&Site { point, effect: Effect::Free })
-        || context.code.call(point).is_some_and(|call| call.gives_back())
+    context.totals.sites.contains_key(&Site { point, effect: Effect::Free }) || context.code.frees(point)
 }
 
 pub(crate) fn scalar<'a>(context: &Context<'a>, point: Point) -> Option<&'a Access> {

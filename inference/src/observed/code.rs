@@ -126,6 +126,10 @@ impl<'a> Code<'a> {
         self.callee(site.point).is_some_and(|name| ["7expiredEv", "9use_countEv", "6uniqueEv"].iter().any(|member| name.ends_with(member)))
     }
 
+    pub(crate) fn frees(&self, point: Point) -> bool {
+        self.call(point).is_some_and(Call::gives_back)
+    }
+
     pub(crate) fn flow(&self, function: FunctionId) -> &Flow {
         &self.flows[function.index()]
     }

@@ -59,10 +59,9 @@ impl<'a> Operands<'a> {
 
     /// What a node may access, and how.
     pub(crate) fn of_node(&self, code: &Code<'a>, point: Point) -> BTreeSet<(Memory<'a>, Effect)> {
-        let frees = code.call(point).is_some_and(|call| call.gives_back());
         let mut found = BTreeSet::new();
         for access in code.node(point).accesses() {
-            let effect = if frees { Effect::Free } else { Effect::of_access(access) };
+            let effect = if code.frees(point) { Effect::Free } else { Effect::of_access(access) };
             found.extend(access.places().flat_map(|place| self.variables.of_place(place)).map(|id| (Memory::Variable(id), effect)));
         }
         found.extend(self.objects.get(&point).into_iter().flatten().map(|&(_, place, effect)| (Memory::Object(place), effect)));

@@ -50,13 +50,15 @@ pub(crate) struct Facts<'a> {
 /// Where an observation belongs.
 pub(crate) type Place = (VariableId, FunctionId, NodeId, NodeId);
 
+/// The nodes besides a pair's ends that always access its variable.
+pub(crate) fn other_accesses(facts: &Facts<'_>, (variable, function, head, tail): Place) -> Set<NodeId> {
+    facts.accesses.must(function, variable).iter().filter(|&node| node != head && node != tail).collect()
+}
+
 /// The nodes between a pair's ends, or why no lock may be held over them. Where some ways between the ends may wait, the region is split:
 /// the lock is given up as soon as such a way is taken, and what may wait there is named.
-pub(crate) fn region(facts: &Facts<'_>, (variable, function, head, tail): Place) -> Result<(Set<NodeId>, Option<String>), String> {
-    let flow = &facts.flows[function.index()];
-    let mut barred = facts.accesses.must(function, variable);
-    barred.remove(head);
-    barred.remove(tail);
+pub(crate) fn region(facts: &Facts<'_>, place @ (_, function, head, tail): Place) -> Result<(Set<NodeId>, Option<String>), String> {
+    let (flow, mut barred) = (&facts.flows[function.index()], other_accesses(facts, place));
     let mut interior =
         flow.between(head, tail, &barred).ok_or_else(|| "no path leads from one end to the other without another access".to_owned())?;
     let waits = |why: String| format!("its region may wait for another thread or a peer: {why}");

@@ -192,8 +192,7 @@ type Obligations = BTreeMap<NodeId, Set<ConstraintId>>;
 
 /// Follows holds through the function, given what each node does.
 fn solve(demand: &Demand<'_>, decisions: &Decisions, updates: &BTreeSet<NodeId>) -> Placement {
-    let obligations = obligations(demand, decisions);
-    let edges = edge_actions(demand, decisions, &obligations, updates);
+    let edges = edge_actions(demand, &obligations(demand, decisions), updates);
     let mut placement = Placement {
         acquires: decisions.acquires.clone(),
         joined: decisions.joined.clone(),
@@ -265,8 +264,7 @@ fn while_running(demand: &Demand<'_>, decisions: &Decisions, node: NodeId, arriv
 /// For each node, the constraints that may be in force per label while it runs; least fixpoint.
 fn obligations(demand: &Demand<'_>, decisions: &Decisions) -> BTreeMap<NodeId, Obligations> {
     let flow = demand.flow;
-    let mut arriving: BTreeMap<NodeId, Obligations> = BTreeMap::new();
-    let mut running: BTreeMap<NodeId, Obligations> = BTreeMap::new();
+    let [mut arriving, mut running]: [BTreeMap<NodeId, Obligations>; 2] = Default::default();
     let mut work: BTreeSet<((u32, NodeId), NodeId)> = decisions.acquires.keys().map(|&node| (flow.rank(node), node)).gather();
     while let Some((_, node)) = work.pop_first() {
         let now = while_running(demand, decisions, node, arriving.get(&node));
@@ -288,7 +286,7 @@ fn obligations(demand: &Demand<'_>, decisions: &Decisions) -> BTreeMap<NodeId, O
 }
 
 /// Per edge and label: release where no obligation stays, degrade where only READ ones do: to U where the hold may be upgraded later.
-fn edge_actions(demand: &Demand<'_>, decisions: &Decisions, running: &BTreeMap<NodeId, Obligations>, updates: &BTreeSet<NodeId>) -> Edges {
+fn edge_actions(demand: &Demand<'_>, running: &BTreeMap<NodeId, Obligations>, updates: &BTreeSet<NodeId>) -> Edges {
     let mut edges: Edges = BTreeMap::new();
     for (&node, labels) in running {
         for &to in demand.flow.successors(node) {
@@ -296,7 +294,6 @@ fn edge_actions(demand: &Demand<'_>, decisions: &Decisions, running: &BTreeMap<N
                 let needed = obligations.iter().map(|id| demand.constraints.get(id)).filter(|c| c.carries(node, to)).map(|c| c.mode).max();
                 let action = match needed {
                     None => Some(EdgeAction::Release),
-                    Some(Mode::R | Mode::U) if !may_be_strong(decisions) => None,
                     Some(Mode::R) if !updates.contains(&label) => Some(EdgeAction::Degrade),
                     Some(Mode::R | Mode::U) if demand.between_writes == BetweenWrites::Readers => Some(EdgeAction::DegradeToUpdate),
                     Some(_) => None,
@@ -308,11 +305,6 @@ fn edge_actions(demand: &Demand<'_>, decisions: &Decisions, running: &BTreeMap<N
         }
     }
     edges
-}
-
-/// Whether any acquisition is stronger than R, so that there can be anything to degrade.
-fn may_be_strong(decisions: &Decisions) -> bool {
-    decisions.acquires.values().any(|&mode| mode > Mode::R)
 }
 
 /// Which holds, how strong, may arrive at and exist during each node, given all operations and what is `entering` some nodes.

@@ -15,7 +15,7 @@ use model::pair::Atomicity;
 use crate::base::sets::closure;
 use crate::paper::calls::summary::Touching;
 use crate::paper::evidence::observed::Observed;
-use crate::paper::facts::{Facts, Place};
+use crate::paper::facts::{Facts, Place, other_accesses};
 
 /// Which of these observed pairs become READ.
 pub(crate) fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: &BTreeMap<Place, Atomicity>) -> BTreeSet<Place> {
@@ -27,8 +27,8 @@ pub(crate) fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: 
     for place in exclusive() {
         let (variable, function, head, tail) = place;
         next.entry((variable, function, head)).or_default().push(tail);
-        let mut until_end = [head].into_iter().chain(between(facts, place));
-        if until_end.any(|node| facts.touches(writing, variable, function, node)) {
+        let interior = facts.flows[function.index()].between(head, tail, &other_accesses(facts, place)).unwrap_or_default();
+        if interior.iter().chain([head]).any(|node| facts.touches(writing, variable, function, node)) {
             begun.insert((variable, function, tail));
         } else if !is_correlated(facts, variable) || !facts.touches(writing, variable, function, tail) {
             found.insert(place);
@@ -38,14 +38,6 @@ pub(crate) fn weakened(facts: &Facts<'_>, writing: &mut Touching<'_>, observed: 
     let goes_on = |&(variable, function, head, _): &Place| begun.contains(&(variable, function, head));
     found.retain(|place| !goes_on(place) || !facts.touches(writing, place.0, place.1, place.3));
     found
-}
-
-fn between(facts: &Facts<'_>, (variable, function, head, tail): Place) -> impl Iterator<Item = NodeId> {
-    let mut barred = facts.accesses.must(function, variable);
-    barred.remove(head);
-    barred.remove(tail);
-    let interior = facts.flows[function.index()].between(head, tail, &barred).unwrap_or_default();
-    interior.iter().collect::<Vec<_>>().into_iter()
 }
 
 /// Whether a variable is a correlated set, or one of its members.

@@ -58,7 +58,8 @@ pub(super) fn links(context: &Context<'_>, known: &[Candidate]) -> Vec<Candidate
     for (pair, (counts, dereferences)) in observed {
         let head = (pair.frontier.function, pair.frontier.head);
         let borrowed: Vec<VariableId> = conflicted(context, pair.first).filter(|id| *dereferences && owners.contains(id)).collect();
-        let mut meant: Vec<VariableId> = replaced(context, pair.first, pair.second).filter(|_| is_own_free(context, pair.first)).collect();
+        let mut meant: Vec<VariableId> =
+            replaced(context, pair.first, pair.second).filter(|_| context.code.frees(pair.first.point)).collect();
         if borrowed.is_empty() && meant.is_empty() && variables(context, pair).next().is_none() {
             continue;
         }
@@ -126,11 +127,6 @@ fn replaced<'c>(context: &'c Context<'_>, free: Site, store: Site) -> impl Itera
     let holds_pointer = context.code.node(store.point).accesses().iter().all(|access| access.bytes.is_none_or(|bytes| bytes >= 8));
     let replaces = free.effect == Effect::Free && matches!(store.effect, Effect::Write | Effect::AtomicWrite) && holds_pointer;
     conflicted(context, store).filter(move |_| replaces)
-}
-
-/// Whether the user's code frees, and not the destructor of some temporary.
-fn is_own_free(context: &Context<'_>, site: Site) -> bool {
-    context.code.call(site.point).is_some_and(|call| call.gives_back())
 }
 
 fn shares_mutex(context: &Context<'_>, pair: &Pair) -> bool {

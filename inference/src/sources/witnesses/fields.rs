@@ -19,7 +19,7 @@ use crate::observed::operands::source_name;
 use crate::uses::row::Uses;
 
 /// One for each record, with a lock for each object. No use of the `fields` has a lock yet.
-pub(super) fn claims(holds @ Holds { context, .. }: &Holds<'_>, fields: &[&Uses<'_>]) -> Vec<Claim<'static>> {
+pub(super) fn claims(holds @ Holds { context, .. }: &Holds<'_>, fields: &[&Uses<'_>], is_program: bool) -> Vec<Claim<'static>> {
     let (code, ran, starts) = (&context.code, |point: &Point| context.execution.at(*point).ran, thread_starts(holds));
     let [inside, workers] = [true, false].map(|enters_loops| {
         let calls = |function| code.points(function).filter(move |at| enters_loops || code.loop_around(function, at.1, at.1).is_none());
@@ -35,7 +35,8 @@ pub(super) fn claims(holds @ Holds { context, .. }: &Holds<'_>, fields: &[&Uses<
         let own = Vec::from_iter(uses.points().filter(relies).chain(uses.updates()).filter(is_threads));
         let is_callers = |&at: &Point| !inside.contains(at.0) && is_shared_object(holds, uses, at) && !context.is_within(at, directs);
         let updates = Vec::from_iter(uses.updates().filter(|_| !own.is_empty()).filter(is_callers));
-        let is_untested = !updates.is_empty() && [&own, &updates].iter().any(|side| !side.iter().any(ran));
+        let tested = [&own, &updates].iter().filter(|side| side.iter().any(ran)).count();
+        let is_untested = updates.iter().any(|&at| context.execution.may_have_rivals(at)) && tested < 2 && (tested > 0 || !is_program);
         let is_shared = |site: &Site| context.totals.sites.get(site).is_some_and(|seen| seen.shared > 0 && seen.concurrent);
         let parks = |site: &Site| uses.writes().filter(|at| at.0 == site.point.0 && !ran(at)).count() > 1;
         let parking = uses.sites().filter(is_shared).filter(parks).map(|site| site.point);

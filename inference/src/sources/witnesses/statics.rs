@@ -1,4 +1,4 @@
-//! Claims the functions of a library that keep state in a global, for which it has no mutex at all. No witness shows that, as when no
+//! Claims the functions that keep state in a global, for which it has no mutex at all. No witness shows that, as when no
 //! test runs the branch, or all calls store the same value. So the lock is a precaution, which the first data race promotes.
 //!
 //! A function counts if it updates the global, or sets it and goes on using it, also through callees. One that only sets it or only reads
@@ -11,14 +11,14 @@ use model::ids::{FunctionId, NodeId};
 use model::operation::is_standard_library;
 use model::pointer::Called;
 use model::program::NodeKind;
-use predictor::ordered::Gather;
+use predictor::ordered::{Gather, set_of};
 
 use super::cluster::guess;
 use super::parameters::passers;
 use super::{fields, libc};
 use crate::base::sets::Set;
 use crate::claim::{Claim, Data};
-use crate::held::holds::Holds;
+use crate::held::holds::{Holds, callees};
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
 use crate::uses::row::Uses;
@@ -27,17 +27,22 @@ use crate::uses::users::Users;
 
 /// `is_locked` says whether a node has an injected lock already, and not one for each object.
 pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Point) -> bool) -> Vec<Claim<'static>> {
-    let (context, code) = (holds.context, &holds.context.code);
-    // A profiled program has all its callers in itself.
-    if !context.execution.is_open() || !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
+    let (context, code, is_open) = (holds.context, &holds.context.code, holds.context.execution.is_open());
+    if is_open && !code.functions().any(|function| context.execution.is_called_from_outside(function)) {
         return Vec::new();
     }
+    // A profiled program has all its callers in itself. There only code counts that never ran, and that several threads reach unlocked.
+    let first = set_of(context.totals.pairs.iter().filter(|(_, own)| own.threads > 1 && !is_open).map(|(pair, _)| pair.frontier.function));
+    let first = first.into_iter().filter(|&function| !context.is_within((function, NodeId(0)), |own| holds.is_locked(own)));
+    let crowded = Set::closure(first, |own| code.points(own).filter(|&at| !holds.is_locked(at)).flat_map(|at| callees(context, at)));
+    let ran = |point| context.execution.at(point).ran;
     let has_lock = |point: Point| is_locked(point) || holds.context.is_within(point, |own| holds.is_locked(own));
     // What the profiled threads have shared is left to the pairs, unless a caller's lock kept them apart. Other callers may have none.
     let is_profiled = |uses: &Uses<'_>| {
         uses.sites().map(|site| context.shared.conflicts(site)).any(|known| known.unlocked_reader || known.unlocked_writer)
     };
     let mut unguarded = Vec::from_iter(table.rows.iter().filter(|uses| !uses.is_generic && !is_profiled(uses)));
+    unguarded.retain(|own| is_open || own.record().is_some() || own.writes().any(|at| crowded.contains(at.0) && !ran(at)));
     unguarded.retain(|own| !table.of_place(own.place).iter().flat_map(Uses::points).any(has_lock));
     let in_objects = Vec::from_iter(unguarded.extract_if(.., |uses| uses.record().is_some()));
     let setting = holds.context.with_known_callers(unguarded.iter().flat_map(|uses| uses.writes()), |_| true);
@@ -45,6 +50,7 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
     let mut groups = Vec::<(&Uses<'_>, Users)>::new();
     for uses in unguarded {
         let mut writers = writers(holds, uses);
+        writers.by_function.retain(|&function, _| is_open || crowded.contains(function));
         writers.by_function.retain(|_, points| !points.keys().all(|&point| holds.context.is_within(point, is_locked)));
         let decided = Vec::from_iter(writers.by_function.keys().flat_map(|&function| decided(holds, function, uses)));
         writers.extend(decided.into_iter().filter(|point| setting.contains(point)).map(|point| (point, true)));
@@ -59,10 +65,11 @@ pub(crate) fn claims(holds: &Holds<'_>, table: &Table<'_>, is_locked: &dyn Fn(Po
     let own = groups.into_iter().map(|(uses, users)| (format!("{}, which has no mutex", source_name(code, uses.place)), users));
     // A program may have a library's code, from a header or an archive. The rest of it has never been tested.
     let is_program = code.program.functions.iter().any(|function| function.name == "main");
-    let is_tested = |users: &Users| users.by_function.keys().any(|&function| context.execution.at((function, NodeId(0))).ran);
-    let statics = own.chain(libc::users(holds, is_locked)).filter(|(_, users)| !is_program || is_tested(users));
+    let is_tested = |users: &Users| !is_program || users.by_function.keys().any(|&function| ran((function, NodeId(0))));
+    let is_unrun = |users: &Users| users.iter().any(|(at, _)| crowded.contains(at.0)) && !users.iter().any(|(at, _)| ran(at));
+    let statics = own.chain(libc::users(holds, is_locked)).filter(|(_, users)| if is_open { is_tested(users) } else { is_unrun(users) });
     let claim = |(title, users)| guess(holds, Data { title: Some(title), ..Data::default() }, &users, &Set::default());
-    statics.map(claim).chain(fields::claims(holds, if is_program { &[] } else { &in_objects })).collect()
+    statics.map(claim).chain(fields::claims(holds, &in_objects, is_program)).collect()
 }
 
 /// The functions that have a callee read a container which other callees update. No lookup survives an insertion.

@@ -423,6 +423,10 @@ impl Inputs {
         if self.paper && !self.given.paper {
             findings.push("the profile has no timings, so the paper's algorithm was used and --max-overhead does not apply; `atomfix profile` adds them".to_owned());
         }
+        // A race report has no counts.
+        if !self.paper && self.observations.runs.values().all(|process| process.run.pairs.is_empty() && process.baseline.is_none()) {
+            plan.baseline_ns = 0;
+        }
         plan.blocking.clone_from(&self.blocking);
         plan.memory_orders.clone_from(&self.memory_orders);
         let mut unlowered: Vec<LockId> = plan.locks.iter().filter(|lock| lock.mechanism != Mechanism::Lock).map(|lock| lock.id).collect();

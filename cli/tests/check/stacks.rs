@@ -77,7 +77,8 @@ freed by thread T2 here:
   Location is global 'nodes' of size 8 at 0x10 (libn.so+0x10)";
     // AddressSanitizer's quick unwinder can lose the caller of a free.
     for log in [CRASH, address, &address.replace("#1 0x23 in renew /ci/n.c:17", ""), helgrind, without_lines] {
-        harden(&sandbox, log).has(0, &["1 of 1 reported bug got a repair", "by taking the program's mutex"]);
+        let said = harden(&sandbox, log).has(0, &["1 of 1 reported bug got a repair", "by taking the program's mutex"]);
+        assert!(!said.out.contains("predicted overhead"), "a report has no counts: {}", said.out);
         passes(&sandbox, "load");
     }
 }

@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         if !swap && let Some(exit) = hotfix(&named, Start::Direct, &wishes, detail)? {
             return Ok(exit);
         }
-        eprintln!("atomfix: taking this for a test, and exploring its schedules; a stress load is long, and fails in its first runs");
+        eprintln!("atomfix: taking this for a test, and exploring its schedules; a stress load is long, and fails on real threads");
         let timeout = wishes.time_left(timeout);
         repair(Options { timeout, ..named }, &Options { timeout, surroundings, ..options.clone() }, wishes, detail)
     })??;
@@ -141,8 +141,9 @@ impl Wishes {
 
 /// Repairs a stress load. `None` if the test is no such load.
 fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> anyhow::Result<Option<Exit>> {
-    let verbose = detail == Detail::Full;
-    let Some(mut load) = progress::repairing(verbose, |observer| Load::recognize(options, start, observer))? else { return Ok(None) };
+    let (verbose, for_patch) = (detail == Detail::Full, wishes.patch.is_some() || wishes.tried.is_some());
+    let load = progress::repairing(verbose, |observer| Load::recognize(options, start, for_patch, observer))?;
+    let Some(mut load) = load else { return Ok(None) };
     // A patch alone needs no passing run and no host with bitcode to be explored.
     if !wishes.wants_program && progress::repairing(verbose, |observer| load.is_short(observer))? {
         return Ok(None);
@@ -156,6 +157,10 @@ fn hotfix(options: &Options, start: Start, wishes: &Wishes, detail: Detail) -> a
         Some(patch) => driver::patch::patch_under_load(&mut load, patch, observer).map(|(hotfix, bugs)| (hotfix, Some((patch, bugs)))),
         None => driver::fix::load::repair(&mut load, observer).map(|hotfix| (hotfix, None)),
     })?;
+    if hotfix.is_recorded && hotfix.written.is_none() && !interruption::requested() {
+        eprintln!("atomfix: it fails only with injected delays, and no lock was confirmed to help");
+        return Ok(None);
+    }
     if wishes.wants_program {
         render::load::show(options, &hotfix, detail)?;
         patched.iter().for_each(|_| println!());

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use driver::fix::load::{repair_freed, repair_unprofiled};
 use driver::profile::{Done, Options};
 use driver::{Event, Failure, Observer};
 
@@ -111,11 +112,12 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     arguments.json.write(|| render::json::profiled(&options, &profiled, &done))?;
     render::profile::show(&options, &profiled, &done, detail);
     // The error that matters is that no run has passed.
-    let repaired = progress::shown(|observer| driver::fix::load::repair_freed(&options, &profiled, observer));
-    let repaired =
-        repaired.inspect_err(|failure| eprintln!("atomfix: the use after free got no repair: {}", failure.what)).unwrap_or_default();
-    if !repaired.is_empty() {
-        render::load::show_freed(&repaired);
+    let repaired = progress::repairing(detail == Detail::Full, |observer| {
+        let freed = or_warn(repair_freed(&options, &profiled, observer).map(Some), observer).unwrap_or_default();
+        let delayed = freed.is_empty().then(|| or_warn(repair_unprofiled(&options, &profiled, observer), observer)).flatten();
+        Ok::<_, Failure>((freed, delayed))
+    })?;
+    if render::load::show_unprofiled(&repaired.0, repaired.1) {
         return Ok(Exit::Clean.into());
     }
     profiled.stored?;

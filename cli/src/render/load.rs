@@ -1,13 +1,14 @@
 //! The output of `atomfix fix` under a stress load: the locks, the runs before and after, and what these show.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use driver::Failure;
 use driver::fix::Options;
 use driver::fix::load::{Attempt, Collisions, Hotfix, Reported, Runs, Verdict};
 use driver::harden::Hardened;
 use driver::profile::Finding;
-use driver::wording::{counted, readable};
+use driver::wording::{counted, pasted, readable};
 use report::bugs::Collided;
 use serde_json::{Value, json};
 
@@ -36,8 +37,7 @@ pub(crate) fn show(options: &Options, hotfix: &Hotfix, detail: Detail) -> Result
         let text = format!("tried {title}: {}{}", line(runs), if *verdict == Verdict::Hidden { "; fails with pauses" } else { "" });
         out.add(if hotfix.written.is_some() { Rank::Verbose } else { Rank::Entry }, plain(&text));
     }
-    out.add(Rank::Result, format!("before: {}", line(&hotfix.original)));
-    out.extend(Rank::Result, hotfix.written.iter().map(|(attempt, _)| format!("after:  {}", line(&attempt.runs))));
+    out.extend(Rank::Result, before_and_after(hotfix));
     let (output, tried) = (options.output.display(), counted(hotfix.others.len(), "repair"));
     let verdict = match hotfix.verdict() {
         Verdict::Repaired => format!("{output}: repaired. Its locks are always on, and `atomfix harden` keeps them from now on."),
@@ -106,13 +106,25 @@ pub(crate) fn show_reported(
     }
 }
 
-/// The repairs of `profile` where every run has used freed memory.
-pub(crate) fn show_freed(repaired: &[(std::path::PathBuf, Reported)]) {
-    for (file, Reported { causes, .. }) in repaired {
+/// The repairs of `profile` for a workload that fails in every recorded run. Returns whether there is one.
+pub(crate) fn show_unprofiled(freed: &[(PathBuf, Reported)], delayed: Option<(Hotfix, Vec<PathBuf>)>) -> bool {
+    let next = |file: &PathBuf| println!("Next: atomfix harden {} -o OUT", pasted(file));
+    for (file, Reported { causes, .. }) in freed {
         println!("no run passed, so there is no profile, but the use after free got a repair");
         causes.iter().for_each(|cause| println!("  {cause}"));
-        println!("Next: atomfix harden {} -o OUT", driver::wording::pasted(file));
+        next(file);
     }
+    let Some((hotfix, files)) = delayed else { return !freed.is_empty() };
+    hotfix.written.iter().for_each(|(own, _)| println!("there is no profile, but plain runs pass, and this repairs it: {}", own.title));
+    before_and_after(&hotfix).for_each(|line| println!("{line}"));
+    files.iter().for_each(next);
+    true
+}
+
+fn before_and_after(hotfix: &Hotfix) -> impl Iterator<Item = String> {
+    let how = if hotfix.is_recorded { ", with injected delays" } else { "" };
+    let all = [("before:", &hotfix.original)].into_iter().chain(hotfix.written.iter().map(|(attempt, _)| ("after: ", &attempt.runs)));
+    all.map(move |(when, runs)| format!("{when} {}{how}", line(runs)))
 }
 
 fn line(runs: &Runs) -> String {
@@ -130,6 +142,6 @@ pub(crate) fn json(options: &Options, hotfix: &Hotfix) -> Value {
         _ => "left",
     };
     let after = hotfix.written.as_ref().map(|(attempt, _)| runs(&attempt.runs));
-    let load = json!({ "verdict": verdict, "before": runs(&hotfix.original), "after": after, "stopped": hotfix.was_stopped });
+    let load = json!({ "verdict": verdict, "before": runs(&hotfix.original), "after": after, "stopped": hotfix.was_stopped, "delayed": hotfix.is_recorded });
     json!({ "program": options.infer.program.to_string_lossy(), "bugs": [], "load": load })
 }

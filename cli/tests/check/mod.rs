@@ -20,6 +20,7 @@ mod compare;
 mod corners;
 mod coroutines;
 mod coverage;
+mod delayed;
 mod detector;
 mod ends;
 mod enforce;

@@ -28,7 +28,7 @@ pub use correlation::Steps;
 pub use done::Done;
 pub use experiments::forced::{Experiments, experiment};
 pub use experiments::overlapped::{Overlapped, overlap_calls};
-pub use experiments::recorded::{Recorded, explore_recorded};
+pub use experiments::recorded::Recorded;
 pub use experiments::served::profile_with_clients;
 pub use experiments::witnesses::Finding;
 pub use force::Forced;

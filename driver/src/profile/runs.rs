@@ -196,10 +196,13 @@ pub(super) fn run_all(task: &Task<'_>, seed: Seed, steps: Steps) -> Result<(Tall
         writes_files |= found.leaves_files;
         let passing = if delays == Delays::None && orders.is_empty() { Outcome::Undisturbed } else { Outcome::Perturbed };
         let has_passed = finished.ending == Ending::Passed;
-        let is_of_load = !has_passed && tally.passed == 0;
+        let has_no_pass = tally.passed == 0;
         let mut observed = |outcome| {
             let processes = observe(task.recordings, task.symbols, task.frees, outcome)?;
-            let failed = processes.iter().filter(|process| is_of_load && !process.succeeded);
+            // If all have exited with 0, a script or the recorder has found the failure.
+            let is_unnamed =
+                processes.iter().all(|own| own.succeeded) && (!has_passed || processes.iter().any(|own| own.used_after_free.is_some()));
+            let failed = processes.iter().filter(|process| has_no_pass && (is_unnamed || (!has_passed && !process.succeeded)));
             add_new(&mut load, Observations { runs: failed.map(|own| (own.id, own.observed.clone())).collect(), ..Default::default() });
             starts.iter_mut().for_each(|starts| starts.add(&processes));
             Ok::<_, Failure>(processes)
@@ -326,18 +329,4 @@ fn run_once(task: &Task<'_>, setting: OsString, patience: Patience) -> Result<Ti
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_repair_waits_for_few_runs_that_last_until_their_limit() {
-        let after = |endings: &[Ending], deadlocked| {
-            let mut tally = Tally::default();
-            endings.iter().for_each(|ending| tally.count(*ending, Vec::new()));
-            tally.deadlocked = deadlocked;
-            hangs(&tally)
-        };
-        assert!(after(&[Ending::Passed, Ending::TimedOut], 0) && after(&[Ending::TimedOut; 3], 0));
-        assert!(!after(&[Ending::TimedOut], 0) && !after(&[Ending::Passed, Ending::TimedOut], 1) && !after(&[Ending::Status(1); 3], 0));
-    }
-}
+mod tests;

@@ -50,6 +50,8 @@ pub struct Profiled {
     pub program: Program,
     /// The shared libraries that were recorded.
     pub libraries: Vec<PathBuf>,
+    /// If most runs failed: the first file in which those show conflicts.
+    pub(crate) conflicting: Option<PathBuf>,
     /// Where the profile is.
     pub path: PathBuf,
     /// The number of processes in the stored profile; an error if no run passed or the profile could not be written.
@@ -131,9 +133,10 @@ fn profile_for(
     tally.observations.functions = profiles::sharing(&tally.observations, &program, &tally.conflicting);
     let mut stored = store(&target, &tally, &program, observer);
     // The recorder may be what fails a program whose plain run passes.
-    let is_load = purpose == Purpose::Asked && tally.baseline.is_none() && tally.passed * 2 < tally.runs();
-    if let Some(file) = is_load.then(|| target.store_load(&load, observer)).flatten() {
-        let next = format!("if this load shows a bug, repair that; its recordings are kept: {}", fix_command(options, &file));
+    let is_load = purpose == Purpose::Asked && (tally.passed == 0 || (tally.baseline.is_none() && tally.passed * 2 < tally.runs()));
+    let conflicting = is_load.then(|| target.store_load(&load, observer)).flatten();
+    if let Some(file) = conflicting.as_ref().filter(|_| tally.baseline.is_none()) {
+        let next = format!("if this load shows a bug, repair that; its recordings are kept: {}", fix_command(options, file));
         match &mut stored {
             Ok(_) => observer(Event::Warning(&next)),
             Err(failure) => failure.next = format!("{}\n  help: {next}", failure.next),
@@ -149,7 +152,7 @@ fn profile_for(
     let forced = (stored.is_ok() && forces()).then(|| force(&task, &tally, time).inspect_err(warn).ok()?).flatten();
     let stored = forced.as_ref().and_then(|forced| forced.stored).map_or(stored, Ok);
     let libraries = linked.iter().filter(|linked| linked.is_library()).map(|linked| linked.path.clone()).collect();
-    Ok(Profiled { seed, statuses, steps, tally, fuzzed, forced, program, libraries, path: project.profile_path(), stored })
+    Ok(Profiled { seed, statuses, steps, tally, fuzzed, forced, program, libraries, conflicting, path: project.profile_path(), stored })
 }
 
 /// `conflicting` is the file to name for a build tree.

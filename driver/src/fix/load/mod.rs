@@ -25,6 +25,8 @@ pub(crate) mod reports;
 
 mod freed;
 
+mod unprofiled;
+
 pub use collisions::Collisions;
 pub use freed::repair_freed;
 pub use outcome::{Attempt, Hotfix, Verdict};
@@ -32,3 +34,4 @@ pub use recognized::{Load, Start};
 pub use reports::{Reported, read_race_reports};
 pub use search::repair;
 pub use tally::Runs;
+pub use unprofiled::repair_unprofiled;

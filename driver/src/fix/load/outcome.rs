@@ -32,6 +32,8 @@ pub struct Attempt {
 pub struct Hotfix {
     /// The runs of the original.
     pub original: Runs,
+    /// Whether all runs were made under the recorder, since plain ones pass.
+    pub is_recorded: bool,
     /// The best candidate, unless none has passed a run.
     pub written: Option<(Attempt, Hardened)>,
     /// The other candidates.

@@ -1,7 +1,7 @@
-//! Tells a stress load from a test by running it. A test is explored, which shows more; a load fails by itself, and is too long for that.
+//! Tells a stress load from a test by running it. A test is explored, which shows more; a load fails on real threads, and is too long for that.
 
 use std::cell::Cell;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use model::delays::Delays;
@@ -9,7 +9,7 @@ use profiler::perturb::Seed;
 use profiler::run::Ending;
 
 use super::recorder::{File, Recorder, Recording};
-use super::runner::{Runner, patience};
+use super::runner::Runner;
 use super::tally::Runs;
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer, without_warnings};
@@ -25,9 +25,6 @@ use crate::{harden, workload};
 
 /// One step may take this part of the command's time.
 const SHARES: u32 = 8;
-/// The original runs so often at first, and the most often while it has not failed.
-const FIRST_RUNS: usize = 5;
-const MOST_FIRST_RUNS: usize = 20;
 /// A run with more accesses and basic blocks is too long for a search that would miss little.
 pub(super) const MOST_EXPLORED: u64 = 50_000;
 /// A recorded run gets this long, beyond the time of a plain one.
@@ -54,18 +51,21 @@ pub struct Load {
     pub(super) is_explorable: bool,
     /// Those of its longest recording.
     pub(super) events: u64,
+    /// Whether it fails only under the recorder, which then makes the runs that count.
+    pub needs_recorder: bool,
 }
 
 impl Load {
     /// Runs the test of these options. `None` if it is to be explored instead. Their timeout starts now.
-    pub fn recognize(options: &Options, start: Start, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+    /// The recorder judges no patches, so a load must fail by itself `for_patch`.
+    pub fn recognize(options: &Options, start: Start, for_patch: bool, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
         let Some(mut load) = Self::open(options, start, &without_warnings(observer))? else { return Ok(None) };
         let has_other_way = load.is_explorable || start == Start::ByCommand;
-        load.run_original(load.runner.share / if has_other_way { SHARES } else { 1 }, observer)?;
+        load.original = load.runner.first_runs(&Vec::new(), load.runner.share / if has_other_way { SHARES } else { 1 }, observer)?;
         if load.original.failed() == 0 && (load.original.count() > 0 || load.runner.is_over()) {
-            return Ok(None);
+            return if for_patch || load.runner.is_over() { Ok(None) } else { load.under_recorder(MOST_EXPLORED, observer) };
         }
-        let Recording { has_passed, has_failed, events, .. } = load.record(observer)?;
+        let Recording { has_passed, has_failed, events, .. } = load.record(0, observer)?;
         // It hangs if a repair lets it end soon. Without a race, a search is more likely to find that repair.
         if load.original.count() == 0 && !has_failed && (has_passed || !load.files.iter().any(|file| has_races(&file.seen))) {
             observer(Event::Warning("no plain run has ended in its share of the time; if this is a stress load, raise --timeout"));
@@ -89,7 +89,7 @@ impl Load {
     }
 
     /// `None` for options that ask for a search, or that `fix` refuses.
-    fn open(options: &Options, start: Start, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+    pub(super) fn open(options: &Options, start: Start, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
         if options.schedule.is_some() || options.infer.paper || options.settings.races || options.settings.max_schedules.is_some() {
             return Ok(None);
         }
@@ -125,31 +125,41 @@ impl Load {
             share: options.timeout / SHARES,
             deadline,
         };
-        Ok(Some(Self { options: options.clone(), files, runner, original: Runs::default(), is_explorable, events: 0 }))
+        Ok(Some(Self {
+            options: options.clone(),
+            files,
+            runner,
+            original: Runs::default(),
+            is_explorable,
+            events: 0,
+            needs_recorder: false,
+        }))
     }
 
-    /// One that passes runs more often within this `time`.
-    ///
-    /// A run that is cut short has not failed, as long as nothing shows how long one should take. The next one gets twice its time.
-    fn run_original(&mut self, time: Duration, observer: Observer<'_>) -> Result<(), Failure> {
-        let (started, mut limit, Self { runner, original, .. }) = (Instant::now(), self.runner.share / 4, self);
-        let wanted = |runs: &Runs| if runs.failed() == 0 && started.elapsed() < time { MOST_FIRST_RUNS } else { FIRST_RUNS };
-        while original.count() < wanted(original) && started.elapsed() < runner.share {
-            observer(Event::RunningLoad { build: "the original", run: original.count() + 1 });
-            let Some(run) = runner.once(&[], None, limit, observer)? else { break };
-            match run.finished.ending {
-                Ending::TimedOut if run.deadlocked || (original.passed() > 0 && limit > patience(original.longest())) => original.add(&run),
-                Ending::TimedOut if original.failed() > 0 => break,
-                Ending::TimedOut => limit *= 2,
-                _ => original.add(&run),
-            }
+    /// Makes the recorder the judge of a command whose plain runs pass, if it then fails, and does not pass within so many `events`.
+    /// The recorder's delays widen races, but so much that the command's own alarm says nothing.
+    pub(super) fn under_recorder(mut self, events: u64, observer: Observer<'_>) -> Result<Option<Self>, Failure> {
+        let seen = self.record(events, observer)?;
+        if (seen.has_passed && seen.events <= events) || !self.files.iter().any(|file| has_conflicts(&file.seen)) {
+            return Ok(None);
         }
-        Ok(())
+        let builds = self.recording_builds(observer)?;
+        let recorder = Recorder::new(&self.runner, &builds, self.files.iter())?;
+        self.original = self.runner.first_runs(&recorder, self.runner.share / 2, observer)?;
+        let fails = self.original.failure().is_some_and(|ending| ending != Ending::Signal(libc::SIGALRM));
+        // If no lock helps, the rest of the time is for exploring it.
+        self.runner.deadline.set(Instant::now() + self.runner.time_left() / 2);
+        Ok(fails.then_some(Self { needs_recorder: true, is_explorable: false, events: seen.events, ..self }))
     }
 
-    /// Records until a run shows nothing new. A load may fail at once, and then only a serial run shows how long it is.
-    fn record(&mut self, observer: Observer<'_>) -> Result<Recording, Failure> {
-        let builds = self.files.iter().map(|file| file.instrumented(None, observer)).collect::<Result<Vec<_>, _>>()?;
+    pub(super) fn recording_builds(&self, observer: Observer<'_>) -> Result<Vec<(Project, PathBuf)>, Failure> {
+        self.files.iter().map(|file| file.instrumented(None, observer)).collect()
+    }
+
+    /// Records until a run shows nothing new, or passes with fewer `events`. A load may fail at once, and then only a serial run shows how
+    /// long it is.
+    fn record(&mut self, events: u64, observer: Observer<'_>) -> Result<Recording, Failure> {
+        let builds = self.recording_builds(observer)?;
         let recorder = Recorder::new(&self.runner, &builds, self.files.iter())?;
         let (started, limit, mut all) =
             (Instant::now(), (RECORDED + self.original.time()).min(self.runner.share / 3), Recording::default());
@@ -163,7 +173,7 @@ impl Load {
             (all.has_passed, all.events) = (all.has_passed || one.has_passed, all.events.max(one.events));
             all.has_failed |= one.has_failed;
             let is_measured = number >= if all.events > MOST_EXPLORED { 1 } else { 2 };
-            if is_measured && (!one.has_news || started.elapsed() > self.runner.share / 3) {
+            if (one.has_passed && all.events < events) || (is_measured && (!one.has_news || started.elapsed() > self.runner.share / 3)) {
                 break;
             }
         }

@@ -17,7 +17,7 @@ use profiler::run::{Ending, Timed};
 use profiler::symbols::Symbols;
 use profiler::{ProfileError, collect, pauses};
 
-use super::runner::{Recorded, Replaced, Runner};
+use super::runner::{Build, Recorded, Replaced, Runner};
 use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::input;
@@ -93,7 +93,7 @@ impl<'a> Recorder<'a> {
     ) -> Result<Recording, Failure> {
         observer(Event::RecordingLoad);
         let steering = format!(":delay={}:serial={}", delays as u64, u8::from(delays == Delays::Staggered));
-        let (run, folder) = (self.run(seed, &steering, limit, observer)?, self.folder()?);
+        let (run, folder) = (self.steered(seed, &steering, limit, observer)?, self.folder()?);
         let frees = files.iter().flat_map(|file| frees(&file.program)).collect();
         let processes = observe(&folder, &Symbols::default(), &frees, Outcome::Failed)?;
         collect::discard(&folder)?;
@@ -117,7 +117,7 @@ impl<'a> Recorder<'a> {
         let places =
             places.iter().take(MOST_PLACES).map(|own| (own.site, pauses::Place { firsts: &own.firsts, count: Default::default() }));
         let steering = format!(":delay=0{}", pauses::write(&self.folder()?, &places.collect())?);
-        let run = self.run(Seed(0), &steering, limit, observer)?;
+        let run = self.steered(Seed(0), &steering, limit, observer)?;
         collect::discard(&self.folder()?)?;
         Ok(run.map(|run| run.finished.ending))
     }
@@ -127,10 +127,23 @@ impl<'a> Recorder<'a> {
         fs::create_dir_all(&path).map(|()| path.clone()).map_err(|error| ProfileError::Write { path, error })
     }
 
-    fn run(&self, seed: Seed, steering: &str, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure> {
+    fn steered(&self, seed: Seed, steering: &str, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure> {
         let mut setting = record_setting(&self.folder()?, seed, Watching::Nothing, &[]);
         setting.push(format!(":operations=1{steering}"));
         let recorded = Recorded { setting: &setting, preload: self.preload.as_ref().map(|(library, _)| &**library) };
         self.runner.once(self.builds, Some(recorded), limit, observer)
+    }
+}
+
+impl Build for Recorder<'_> {
+    /// It has random delays, and also fails by using memory that another thread has freed.
+    fn run(&self, _: &Runner, number: usize, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure> {
+        let mut run = self.steered(Seed(number as u64), &format!(":delay={}", Delays::Full as u64), limit, observer)?;
+        let processes = observe(&self.folder()?, &Symbols::default(), &Default::default(), Outcome::Failed)?;
+        collect::discard(&self.folder()?)?;
+        if let Some(run) = run.as_mut().filter(|_| processes.iter().any(|process| process.used_after_free.is_some())) {
+            run.finished.ending = Ending::UsedAfterFree;
+        }
+        Ok(run)
     }
 }

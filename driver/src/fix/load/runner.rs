@@ -18,6 +18,9 @@ use crate::project::Project;
 use crate::project::swapped::swapped;
 use crate::workload::preloading;
 
+/// The original runs so often at first, and the most often while it has not failed.
+const FIRST_RUNS: usize = 5;
+const MOST_FIRST_RUNS: usize = 20;
 /// A repair gets so many runs, unless they take longer than a share of the time, and the most while its success may be chance.
 const USUAL_RUNS: usize = 20;
 const MOST_RUNS: usize = 200;
@@ -44,6 +47,18 @@ pub(super) struct Recorded<'a> {
     pub(super) setting: &'a OsStr,
     /// The recorder as a library, if no program has it.
     pub(super) preload: Option<&'a Path>,
+}
+
+/// A build of the load's files, with the way in which it is run.
+pub(crate) trait Build {
+    /// Its run of this `number`. `None` if the command's time ended first.
+    fn run(&self, runner: &Runner, number: usize, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure>;
+}
+
+impl Build for Vec<(Project, PathBuf)> {
+    fn run(&self, runner: &Runner, _: usize, limit: Duration, observer: Observer<'_>) -> Result<Option<Timed>, Failure> {
+        runner.once(self, None, limit, observer)
+    }
 }
 
 /// The time after which a run hangs, if one that passes takes this long.
@@ -113,20 +128,39 @@ impl Runner {
         Ok(self.once(replaced, None, patience(runs.longest()), observer)?.filter(is_telling).map(|run| run.finished.ending))
     }
 
+    /// The first runs of the original. One that passes runs more often within this `time`.
+    ///
+    /// A run that is cut short has not failed, as long as nothing shows how long one should take. The next one gets twice its time.
+    pub(super) fn first_runs(&self, original: &dyn Build, time: Duration, observer: Observer<'_>) -> Result<Runs, Failure> {
+        let (started, mut limit, mut runs) = (Instant::now(), self.share / 4, Runs::default());
+        let wanted = |runs: &Runs| if runs.failed() == 0 && started.elapsed() < time { MOST_FIRST_RUNS } else { FIRST_RUNS };
+        while runs.count() < wanted(&runs) && started.elapsed() < self.share {
+            observer(Event::RunningLoad { build: "the original", run: runs.count() + 1 });
+            let Some(run) = original.run(self, runs.count(), limit, observer)? else { break };
+            match run.finished.ending {
+                Ending::TimedOut if run.deadlocked || (runs.passed() > 0 && limit > patience(runs.longest())) => runs.add(&run),
+                Ending::TimedOut if runs.failed() > 0 => break,
+                Ending::TimedOut => limit *= 2,
+                _ => runs.add(&run),
+            }
+        }
+        Ok(runs)
+    }
+
     /// Adds one run to the `runs` of a build. Returns whether it passed. The `limit` holds until one has.
-    pub(crate) fn passes(&self, replaced: &Replaced, runs: &mut Runs, limit: Duration, observer: Observer<'_>) -> Result<bool, Failure> {
-        observer(Event::RunningLoad { build: if replaced.is_empty() { "the original" } else { "the repair" }, run: runs.count() + 1 });
+    pub(crate) fn passes(&self, build: &dyn Build, runs: &mut Runs, limit: Duration, observer: Observer<'_>) -> Result<bool, Failure> {
+        observer(Event::RunningLoad { build: "a repair or the original", run: runs.count() + 1 });
         let limit = if runs.passed() > 0 { limit.max(patience(runs.longest())) } else { limit };
-        let run = self.once(replaced, None, limit, observer)?.inspect(|run| runs.add(run));
+        let run = build.run(self, runs.count(), limit, observer)?.inspect(|run| runs.add(run));
         Ok(run.is_some_and(|run| run.finished.ending == Ending::Passed))
     }
 
     /// Runs a repaired build until it fails or has passed often enough. While that may be chance, the original runs in turn with it.
-    pub(crate) fn confirm(&self, replaced: &Replaced, [original, runs]: [&mut Runs; 2], observer: Observer<'_>) -> Result<(), Failure> {
+    pub(crate) fn confirm(&self, builds: [&dyn Build; 2], [original, runs]: [&mut Runs; 2], observer: Observer<'_>) -> Result<(), Failure> {
         let started = Instant::now();
-        while runs.count() < MOST_RUNS && self.passes(replaced, runs, self.share, observer)? {
+        while runs.count() < MOST_RUNS && self.passes(builds[1], runs, self.share, observer)? {
             if !runs.show_repair_of(original) {
-                self.passes(&[], original, patience(runs.longest()), observer)?;
+                self.passes(builds[0], original, patience(runs.longest()), observer)?;
             } else if runs.count() >= USUAL_RUNS || started.elapsed() > self.share {
                 break;
             }

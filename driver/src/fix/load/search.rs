@@ -56,7 +56,7 @@ pub fn repair(load: &mut Load, observer: Observer<'_>) -> Result<Hotfix, Failure
     let mut others = Vec::from_iter((0..trials.candidates.len()).map(|n| trials.attempt(n)));
     let written = best.map(|best| trials.write(best).map(|hardened| (others.remove(best), hardened))).transpose()?;
     others.retain(|attempt| attempt.runs.count() > 0);
-    Ok(Hotfix { original: trials.load.original.clone(), written, others, was_stopped })
+    Ok(Hotfix { original: trials.load.original.clone(), is_recorded: trials.load.needs_recorder, written, others, was_stopped })
 }
 
 impl<'a> Repair for Search<'a> {

@@ -71,6 +71,13 @@ impl Trials<'_> {
             return Ok(false);
         }
         let builds = self.workshop.instrumented(self.load, candidate, self.observer)?;
+        if self.load.needs_recorder {
+            candidate.runs = Default::default();
+            let recorder = Recorder::new(runner, &builds, candidate.unlocked(&self.load.files))?;
+            if !runner.passes(&recorder, &mut candidate.runs, limit, self.observer)? {
+                return Ok(false);
+            }
+        }
         let locked = builds.iter().cloned().zip(&candidate.decisions).filter_map(|(build, own)| has_locks(own).then_some(build));
         (self.observer)(Event::RunningLoad { build: "the repair and pauses", run: 1 });
         let paused = runner.slowed(&Vec::from_iter(locked), [&self.load.original, &candidate.runs], self.observer)?;
@@ -86,9 +93,16 @@ impl Trials<'_> {
     }
 
     pub(super) fn confirm(&mut self, n: usize) -> Result<bool, Failure> {
-        let Candidate { builds, runs, .. } = &mut self.candidates[n];
-        self.load.runner.confirm(builds, [&mut self.load.original, runs], self.observer)?;
-        Ok(runs.failed() == 0)
+        let (load, candidate, observer) = (&mut *self.load, &mut self.candidates[n], self.observer);
+        if load.needs_recorder {
+            let builds = [load.recording_builds(observer)?, self.workshop.instrumented(load, candidate, observer)?];
+            let before = Recorder::new(&load.runner, &builds[0], load.files.iter())?;
+            let after = Recorder::new(&load.runner, &builds[1], candidate.unlocked(&load.files))?;
+            load.runner.confirm([&before, &after], [&mut load.original, &mut candidate.runs], observer)?;
+        } else {
+            load.runner.confirm([&Vec::new(), &candidate.builds], [&mut load.original, &mut candidate.runs], observer)?;
+        }
+        Ok(candidate.runs.failed() == 0)
     }
 
     /// Whether a candidate has run, and never failed.
@@ -110,9 +124,12 @@ impl Trials<'_> {
     }
 
     /// Of those that have passed a run. One that was only screened does not beat one that has passed more often and then failed.
+    /// A correct program can fail under the recorder, so only a confirmed repair counts there.
     pub(super) fn best(&self) -> Option<usize> {
         let passed = |n: usize| self.candidates[n].runs.passed();
-        (0..self.candidates.len()).filter(|&n| passed(n) > 0).max_by_key(|&n| (passed(n) > 1, Reverse(self.verdict(n)), passed(n)))
+        (0..self.candidates.len())
+            .filter(|&n| passed(n) > 0 && (!self.load.needs_recorder || self.verdict(n) == Verdict::Repaired))
+            .max_by_key(|&n| (passed(n) > 1, Reverse(self.verdict(n)), passed(n)))
     }
 
     pub(super) fn write(&self, n: usize) -> Result<Hardened, Failure> {

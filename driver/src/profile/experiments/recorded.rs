@@ -26,7 +26,6 @@ use crate::check::isolation::sampling;
 use crate::check::runner::Runner;
 use crate::infer;
 use crate::profile::options::{LEAST_RUNS, Options};
-use crate::profile::stage::Profiled;
 use crate::project::Project;
 use crate::project::invocations::{Invocation, Start};
 use crate::repair::stored::{Repaired, repair_stored_or_warn};
@@ -36,7 +35,7 @@ use crate::suite::{self, Case, Outcome, Status};
 const RUN_PART: u32 = 10;
 const NO_TIME: &str = "the time ran out; the same command goes on with these";
 
-/// The result of [`explore_recorded`].
+/// What exploring the processes of a command has shown.
 #[derive(Clone, Debug, Default)]
 pub struct Recorded {
     /// The invocations that were explored.
@@ -66,17 +65,6 @@ pub struct Recorded {
 /// Preparing them takes up to as long again besides builds, and each repair has its own limit.
 ///
 /// `None` if no command ran the program, or no threads shared data. `stop` is polled; `true` keeps what was shown so far.
-pub fn explore_recorded(
-    options: &Options,
-    profiled: &Profiled,
-    time: Duration,
-    stop: fn() -> bool,
-    observer: Observer<'_>,
-) -> Result<Option<Recorded>, Failure> {
-    if profiled.stored.is_ok() { explore_invocations(options, time, stop, observer) } else { Ok(None) }
-}
-
-/// The same, once the profile is stored.
 pub(super) fn explore_invocations(
     options: &Options,
     time: Duration,

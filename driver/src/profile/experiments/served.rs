@@ -32,7 +32,7 @@ use crate::repair::stored::repair_stored_or_warn;
 use crate::suite::races;
 use crate::{infer, servers};
 
-/// As [`profile`](crate::profile()), and then [`explore_recorded`](super::recorded::explore_recorded). If `swap` shows the program to be a
+/// As [`profile`](crate::profile()), and then explores the processes that its command has started. If `swap` shows the program to be a
 /// server, its clients are explored for `time` instead. It then gets a profile even if no recorded run has passed.
 pub fn profile_with_clients(
     options: &Options,

@@ -165,7 +165,7 @@ impl Trial<'_> {
         self.cover(&recorded.ran, &mut shown)?;
 
         let mut before = load.original.clone();
-        load.runner.confirm(&builds, [&mut before, &mut runs], observer)?;
+        load.runner.confirm([&Vec::new(), &builds], [&mut before, &mut runs], observer)?;
         refuse(fails(&runs))?;
         if !runs.show_repair_of(&before) {
             let why =

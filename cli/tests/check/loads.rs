@@ -337,3 +337,20 @@ long take(void) { static _Thread_local int calls; if (++calls % 1000 == 1) audit
 ";
     repaired(&library(code)).has(0, &["protects next", "protects audits"]);
 }
+
+#[test]
+fn the_repair_of_a_header_under_one_load_reaches_another_program() {
+    let sandbox = Sandbox::new();
+    sandbox.write("n.h", format!("{HEAD}{UNLOCKED}"));
+    sandbox.write("one.c", format!("#include \"n.h\"\n{LOAD}"));
+    sandbox.write("two.c", format!("#include \"n.h\"\n{}", LOAD.replace("10000", "9000")));
+    let build = "atomfix cc -w -g -O2 -pthread -DFIRST=take -DSECOND=take $name.c -o $name";
+    sandbox.shell(&format!("for name in one two; do {build}; done; cp two three")).good();
+    sandbox.shell("atomfix fix ./one -o one.fixed --timeout 250").has(0, &["one.fixed: repaired"]);
+    for named in ["one.atomfix", "./one"] {
+        sandbox.shell(&format!("atomfix harden ./two --profile {named} -o two.hard; ./two.hard")).has(0, &["1 repair, always on"]);
+    }
+    let said = sandbox.shell("atomfix harden ./two --profile ./three -o two.hard");
+    assert!(!said.err.contains("rm "), "{}", said.err);
+    said.refused("name a folder PROGRAM.atomfix");
+}

@@ -22,6 +22,8 @@ use crate::base::error::Failure;
 use crate::base::event::{Event, Observer};
 use crate::base::wording::{counted, pasted, readable};
 
+const WANTED: &str = "name a folder PROGRAM.atomfix, or a build folder that was profiled with --project";
+
 /// Why a program has no profile to use.
 pub(crate) struct Unusable {
     pub(crate) failure: Failure,
@@ -108,7 +110,9 @@ impl Project {
             return Err(Unusable { failure: self.no_profile(), others: Some(BTreeMap::new()) });
         }
         for path in paths {
-            let part = about(read(&path)?, program);
+            // A file that the user names may be anything, so no advice deletes it.
+            let whole = read(&path).map_err(|own| if named.contains(&path) { Failure::usage(own.what, WANTED) } else { own })?;
+            let part = about(if path.ends_with(load::NAME) { as_passing(whole) } else { whole }, program);
             if witnesses.is_empty() && part.passing().next().is_none() && (!named.is_empty() || all.passing().next().is_none()) {
                 let what = format!("{}: this profile has no code in common with {}", path.display(), self.name());
                 let failure = Failure::usage(what, "profile tests that link the same sources, compiled with the same options and paths");
@@ -150,13 +154,13 @@ pub(crate) fn owners(project: &Project, named: &[PathBuf]) -> Vec<Project> {
     folders.map(|folder| Project { program: folder.with_extension(""), folder, shared: None }).chain(exported).collect()
 }
 
-/// The profile file that a user means by a build tree, a program's folder, a program or the file itself.
+/// The profile file that a user means by a build tree, a program's folder, a program or the file itself. What a load or a report has
+/// shown stands in for a missing one.
 fn profile_in(place: &Path) -> Result<PathBuf, Failure> {
-    let places = [Project::of_tree(place).profile_path(), place.join("profile"), Project::of(place).profile_path(), place.to_owned()];
-    places.into_iter().find(|path| path.is_file()).ok_or_else(|| {
-        let next = "name a folder PROGRAM.atomfix, or a build folder that was profiled with --project";
-        Failure::usage(format!("--profile {}: there is no profile", place.display()), next)
-    })
+    let folders = [Project::of_tree(place).folder, place.to_owned(), Project::of(place).folder];
+    let mut places =
+        ["profile", load::NAME].into_iter().flat_map(|name| folders.iter().map(move |own| own.join(name))).chain([place.into()]);
+    places.find(|path| path.is_file()).ok_or_else(|| Failure::usage(format!("--profile {}: there is no profile", place.display()), WANTED))
 }
 
 /// The bytes of a profile as an export has them.

@@ -12,9 +12,11 @@ use profiler::stored;
 use crate::base::error::Failure;
 use crate::project::{Project, profiles};
 
+pub(super) const NAME: &str = "load";
+
 impl Project {
     fn load_path(&self) -> PathBuf {
-        self.folder.join("load")
+        self.folder.join(NAME)
     }
 
     /// Empty if there is no such file.

@@ -62,3 +62,14 @@ fn a_correct_library_gets_no_lock_because_its_workload_dislikes_the_recorder() {
     sandbox.shell("atomfix profile libn.so -- ./light").refused("no run passed");
     assert!(!sandbox.path("libn.so.atomfix/witnesses.toml").exists());
 }
+
+#[test]
+fn a_long_load_is_no_test_because_a_plain_run_passes_and_the_recorded_ones_fail_early() {
+    let sandbox = library(UNLOCKED);
+    let every_other_run = "count = is_recorded || getentropy(drawn, 1) || (drawn[0] & 1) ? 3 : 1; drawn[0] = 0;";
+    let code = WORKLOAD.replace("count = is_recorded ? 3 : 1;", every_other_run);
+    sandbox.write("load.c", code.replace("i < 10000", "i < (getenv(\"ATOMFIX_RECORD\") ? 100 : 10000)"));
+    sandbox.shell("atomfix cc -w -O2 -pthread -DSTATUS=1 load.c -o load -L. -ln -Wl,--enable-new-dtags,-rpath,$PWD").good();
+    let said = sandbox.shell("atomfix fix libn.so -o dist/libn.so --timeout 250 -- ./load");
+    assert!(said.err.contains("taking this for a stress load"), "{said:?}");
+}

@@ -71,7 +71,8 @@ impl Load {
             observer(Event::Warning("no plain run has ended in its share of the time; if this is a stress load, raise --timeout"));
             return Ok(None);
         }
-        let can_pass = has_passed || load.original.passed() > 0 || load.named().project.is_profiled();
+        // A plain run that passes does not count: it may be much longer than the recorded ones that failed.
+        let can_pass = has_passed || load.named().project.is_profiled();
         let is_shared = load.files.iter().any(|file| has_conflicts(&file.seen));
         if has_other_way && events <= MOST_EXPLORED && (can_pass || !is_shared) && !load.runner.is_over() {
             return Ok(None);
@@ -157,23 +158,26 @@ impl Load {
     }
 
     /// Records until a run shows nothing new, or passes with fewer `events`. A load may fail at once, and then only a serial run shows how
-    /// long it is.
+    /// long it is, or one without delays.
     fn record(&mut self, events: u64, observer: Observer<'_>) -> Result<Recording, Failure> {
         let builds = self.recording_builds(observer)?;
         let recorder = Recorder::new(&self.runner, &builds, self.files.iter())?;
         let (started, limit, mut all) =
             (Instant::now(), (RECORDED + self.original.time()).min(self.runner.share / 3), Recording::default());
+        let may_be_longer = |all: &Recording| self.original.passed() > 0 && !all.has_passed && all.events <= MOST_EXPLORED;
         for number in 0..MOST_RECORDINGS {
             let delays = match number {
                 0 => Delays::None,
                 2 if all.events <= MOST_EXPLORED => Delays::Staggered,
+                3.. if may_be_longer(&all) => Delays::None,
                 _ => Delays::Full,
             };
             let one = recorder.record(&mut self.files, (delays, Seed(self.options.settings.seed).of_run(number)), limit, observer)?;
             (all.has_passed, all.events) = (all.has_passed || one.has_passed, all.events.max(one.events));
             all.has_failed |= one.has_failed;
             let is_measured = number >= if all.events > MOST_EXPLORED { 1 } else { 2 };
-            if (one.has_passed && all.events < events) || (is_measured && (!one.has_news || started.elapsed() > self.runner.share / 3)) {
+            let is_done = !(one.has_news || may_be_longer(&all)) || started.elapsed() > self.runner.share / 3;
+            if (one.has_passed && all.events < events) || (is_measured && is_done) {
                 break;
             }
         }

@@ -113,17 +113,16 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
     render::profile::show(&options, &profiled, &done, detail);
     // The error that matters is that no run has passed.
     let repaired = progress::repairing(detail == Detail::Full, |observer| {
-        let freed = or_warn(repair_freed(&options, &profiled, observer).map(Some), observer).unwrap_or_default();
-        let delayed = freed.is_empty().then(|| or_warn(repair_unprofiled(&options, &profiled, observer), observer)).flatten();
+        let warn = |failure: &Failure| observer(Event::Warning(&format!("warning: no repair was derived: {}", failure.what)));
+        let freed = repair_freed(&options, &profiled, observer).inspect_err(warn).unwrap_or_default();
+        let delayed = freed.is_empty().then(|| repair_unprofiled(&options, &profiled, observer).inspect_err(warn).ok()?).flatten();
         Ok::<_, Failure>((freed, delayed))
     })?;
     if render::load::show_unprofiled(&repaired.0, repaired.1) {
         return Ok(Exit::Clean.into());
     }
     profiled.stored?;
-    if let Some(left) = done.unrepaired() {
-        driver::profile::store_unrepaired(&options.program, options.tree, &left)?;
-    }
+    done.unrepaired().iter().try_for_each(|left| driver::profile::store_unrepaired(&options.program, options.tree, left))?;
     if !arguments.no_experiments {
         driver::profile::store_cut_short(&options.program, options.tree, &done.cut_short())?;
     }

@@ -36,6 +36,6 @@ pub use fuzz::Fuzzed;
 pub use options::{Fuzzing, Options};
 pub use positions::Positions;
 pub use results::{summary, write_results};
-pub(crate) use stage::profile_for_repair;
 pub use stage::{Profiled, profile};
+pub(crate) use stage::{profile_for_repair, to_fix};
 pub use tally::Tally;

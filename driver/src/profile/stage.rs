@@ -155,10 +155,15 @@ fn profile_for(
     Ok(Profiled { seed, statuses, steps, tally, fuzzed, forced, program, libraries, conflicting, path: project.profile_path(), stored })
 }
 
-/// `conflicting` is the file to name for a build tree.
-fn fix_command(options: &Options, conflicting: &Path) -> String {
+/// The file to give to `fix`, which is the `conflicting` one of a build tree, and whether that needs `--swap`.
+pub(crate) fn to_fix<'a>(options: &'a Options, conflicting: &'a Path) -> (&'a Path, bool) {
     let file = if options.tree { conflicting } else { &options.program };
-    let swap = if (options.swap || options.tree) && !capture::find::is_library(file) { " --swap" } else { "" };
+    (file, (options.swap || options.tree) && !capture::find::is_library(file))
+}
+
+fn fix_command(options: &Options, conflicting: &Path) -> String {
+    let (file, swap) = to_fix(options, conflicting);
+    let swap = if swap { " --swap" } else { "" };
     let arguments: String = options.arguments.iter().map(|word| format!(" {}", pasted(word.as_ref()))).collect();
     let separator = if arguments.is_empty() { "" } else { " --" };
     format!("atomfix fix {} -o {}{swap}{separator}{arguments}", pasted(file), pasted(&file.with_added_extension("fixed")))

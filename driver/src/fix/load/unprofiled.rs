@@ -8,7 +8,7 @@ use super::search::repair;
 use crate::base::error::Failure;
 use crate::base::event::{Observer, without_warnings};
 use crate::fix;
-use crate::profile::{Options, Profiled};
+use crate::profile::{Options, Profiled, to_fix};
 use crate::project::Project;
 
 /// Stores the repair, and also returns the files that now have one. `None` if a plain run fails too, or no lock helps.
@@ -17,10 +17,10 @@ pub fn repair_unprofiled(
     profiled: &Profiled,
     observer: Observer<'_>,
 ) -> Result<Option<(Hotfix, Vec<PathBuf>)>, Failure> {
-    let is_due = profiled.stored.is_err() && !options.paper && options.duration.is_none();
+    let is_due = profiled.stored.is_err() && options.forces && !options.paper && options.duration.is_none();
     let Some(file) = profiled.conflicting.as_ref().filter(|_| is_due) else { return Ok(None) };
-    let (named, quiet) = (if options.tree { file } else { &options.program }, &without_warnings(observer));
-    let start = if (options.swap || options.tree) && !capture::find::is_library(named) { Start::ByCommand } else { Start::Direct };
+    let ((named, swap), quiet) = (to_fix(options, file), &without_warnings(observer));
+    let start = if swap { Start::ByCommand } else { Start::Direct };
     let defaults = fix::Options::new(named, Project::of(named).subfolder("build")?.join("fixed"));
     let fixing = fix::Options { arguments: options.arguments.clone(), interrupt: options.interrupt.clone(), ..defaults };
     let Some(mut load) = Load::open(&fixing, start, quiet)? else { return Ok(None) };

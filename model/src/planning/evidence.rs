@@ -62,7 +62,7 @@ impl fmt::Display for Evidence {
             Self::Rule => "a rule in atomfix.toml",
             Self::Failure => "a test fails when it is interleaved",
             Self::Collision => "two threads met here in a hardened build",
-            Self::Witness => "two calls fail or race when they overlap",
+            Self::Witness => "a load, a report or two overlapped calls show a bug",
             Self::ConfirmedBreak => "it omits the data's usual mutex, and fails or races",
             Self::CheapRace => "a race that can lose an update, and is cheap to remove",
             Self::PartOfRepair => "it belongs to the same operation",

@@ -90,7 +90,7 @@ pub fn shown(subject: Subject<'_>, signs: &[Sign]) -> Vec<Result<Shown, String>>
                 finish(context, subject, &mut witness);
                 return Ok(Shown { observed, gate: Some(witness), calls: None, reasoning: Some(reasoning) });
             }
-            let crashed = crashed.ok_or("no thread has crashed, and none waits for a mutex that is also taken in the opposite order")?;
+            let crashed = crashed.ok_or("no thread has crashed in this file, and none waits for a mutex that is taken in two orders")?;
             stale(holds, &table, &crashed, &others).map(explained)
         }
     };

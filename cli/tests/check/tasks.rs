@@ -54,6 +54,10 @@ fn yields_the_order_of_tasks_and_select_are_choices_that_replay_and_are_reported
     let choices = schedule.lines().filter(|line| line.starts_with("pick ") && *line != "pick 0").count();
     assert!((1..=3).contains(&choices), "{schedule}");
 
+    // The default machine's clock stands still, but this failure needs only a task's short stall.
+    shell(&sandbox, "atomfix check $(cargo atomfix build --tests) --strategy pos --until-failure -- --exact bug_cancel")
+        .has(1, &["stalls for less than 10 ms"]);
+
     // A lock within tokio would make this order of tasks rarer, and leave the bug.
     shell(&sandbox, "atomfix fix $(cargo atomfix build --tests) -o fixed --max-schedules 200 --timeout 600 -- --exact bug_yield")
         .has(1, &["sold twice", "not repaired: no lock or order excludes this schedule"]);

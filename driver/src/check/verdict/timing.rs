@@ -72,22 +72,21 @@ pub(crate) fn needs(traced: &Traced<'_>, explored: &Explored, found: &FoundFailu
     if Seeded::of(explored, found).is_some() {
         return Ok(if exploration::has_timers(explored) { Needs::Stall(None) } else { Needs::Little });
     }
-    if !is_timed(explored, found) && !is_stalling {
-        // Its steps took no time. What may follow from equal time stamps counts only if it comes again where they take some.
-        let again = if !is_seen(found.kind) && explored.shows(Sign::StillClock) { replay_at(Pace::Idle)? } else { Replay::Fails };
-        return Ok(match again {
-            Replay::Fails => Needs::Little,
-            Replay::Differs => Needs::StillClock,
-            Replay::Unknown => Needs::Unknown,
-        });
+    // Its steps took no time. What may follow from equal time stamps counts only if it comes again where they take some.
+    let is_untimed = !is_timed(explored, found) && !is_stalling;
+    if is_untimed && (is_seen(found.kind) || !explored.shows(Sign::StillClock)) {
+        return Ok(Needs::Little);
     }
-    // A schedule of the stalling machine takes other steps on these.
+    // A schedule of the stalling machine takes other steps on these. A task's stall is no timer, but only the busy one allows it.
     for pace in [Pace::Busy, Pace::Idle].into_iter().filter(|_| !is_stalling) {
         match replay_at(pace)? {
             Replay::Fails => return Ok(Needs::Little),
             Replay::Unknown => return Ok(Needs::Unknown),
             Replay::Differs => {}
         }
+    }
+    if is_untimed {
+        return Ok(Needs::StillClock);
     }
     let (again, records, timers) = (traced.explored()?, traced.records(), timers_of(traced));
     if again.timed_out && again.counts.schedules == 0 {

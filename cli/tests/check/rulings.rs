@@ -402,6 +402,20 @@ fn a_failure_is_confirmed_though_its_schedule_depends_on_the_process_id() {
     sandbox.shell("for n in 1 2 3; do atomfix replay app.atomfix/tests/*/*.schedule | grep '^reproduced'; done").has(0, &[]);
 }
 
+/// Only the last call needs the fork driver, whose process ID is another one.
+#[test]
+fn a_failure_is_confirmed_though_its_threads_log_their_ids() {
+    let source = "#include <assert.h>\n#include <pthread.h>\n#include <stdio.h>\n#include <sys/syscall.h>\n#include <unistd.h>\n\
+                  static volatile int count;\n\
+                  static void *add(void *line) {\n  for (long id = syscall(SYS_gettid); id; id /= 10) *(volatile char *)line++ = id % 10;\n  \
+                  count = count + 1;\n  return 0;\n}\n\
+                  int main(void) {\n  static char lines[2][64];\n  pthread_t thread;\n  pthread_create(&thread, 0, add, lines[0]);\n  \
+                  add(lines[1]);\n  pthread_join(thread, 0);\n  getc(stdin);\n  assert(count == 2);\n}\n";
+    let sandbox = compiled(source);
+    expect(&sandbox, "", 1, &["FAIL", "count == 2"]);
+    sandbox.shell("atomfix replay app.atomfix/tests/*/*.schedule").has(1, &["reproduced"]);
+}
+
 #[test]
 fn a_race_is_found_though_no_fair_schedule_gets_that_far() {
     built("backlog.c", &[]).shell("atomfix test ./app --timeout 10").has(0, &["data race on is_open"]);

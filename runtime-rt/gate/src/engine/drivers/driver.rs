@@ -193,6 +193,13 @@ pub(crate) fn fall_back(engine: &Engine, why: &str) -> InUse {
     begin_fork(why)
 }
 
+/// Why the executions so far might have taken other steps under the fork driver, if so. It has one for each question about a file, and
+/// another process ID.
+pub(crate) fn why_fork_differs(engine: &Engine) -> Option<&'static str> {
+    let asks = engine.syscalls.leftovers.has_skipped_step.get().then_some("the program's threads ask about files or limits");
+    asks.or(engine.syscalls.has_read_process_id.get().then_some("the program reads its process ID"))
+}
+
 /// Makes more parked threads; whether the system allowed it.
 pub(crate) fn lend_more(engine: &Engine, driver: InUse) -> bool {
     if driver == InUse::Restore {

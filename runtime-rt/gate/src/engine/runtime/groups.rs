@@ -94,6 +94,8 @@ pub(crate) struct Syscalls {
     pub(crate) leftovers: Leftovers,
     /// What each execution gets anew from the sandbox.
     pub(crate) sandboxed: Sandboxed,
+    /// Whether any execution has asked for its process or thread ID.
+    pub(crate) has_read_process_id: Cell<bool>,
     /// The descriptors that were found not to be fed from outside alone, each with the number of calls made by then.
     pub(crate) inside: RefCell<BTreeMap<i32, u64>>,
     /// Semaphores with a name.

@@ -342,11 +342,13 @@ fn must_begin_anew(engine: &Engine, driver: &mut InUse, ended: &Ended) -> bool {
             }
         }
         Ended::Learnt => {}
-        // The fork driver has a step for each question about a file, and the schedule may be one of its own.
+        // The schedule may be one of the fork driver, and have diverged before the call that needs that.
         Ended::Diverged
-            if *driver == InUse::Restore && engine.search.is_replay.get() && engine.syscalls.leftovers.has_skipped_step.get() =>
+            if *driver == InUse::Restore
+                && engine.search.is_replay.get()
+                && let Some(why) = driver::why_fork_differs(engine) =>
         {
-            *driver = driver::fall_back(engine, "the program's threads ask about files or limits");
+            *driver = driver::fall_back(engine, why);
         }
         Ended::NeedFork(why) => *driver = driver::fall_back(engine, why),
         _ => return false,

@@ -1,5 +1,5 @@
-//! The process and thread IDs that the program sees. The process ID is the real one, which in a sandbox is the same in every run, or a
-//! constant if the schedule has `page::FIXED_PROCESS_ID`.
+//! The process and thread IDs that the program sees. The process ID is the real one, which in a sandbox is the same in every run of one
+//! driver, or a constant if the schedule has `page::FIXED_PROCESS_ID`.
 //!
 //! The constant is larger than any real ID, so a call in which it is not translated back cannot reach another process.
 //! Not handled: `/proc` paths that contain the constant, and IDs that the program read before `main`.
@@ -17,6 +17,7 @@ const FIXED: usize = 4_200_000;
 /// The ID that the program is told. Its threads have the following ones.
 pub(crate) fn read(engine: &Engine) -> usize {
     engine.syscalls.sandboxed.needs_keeper.set(true);
+    engine.syscalls.has_read_process_id.set(true);
     if engine.points.habits.has(Habit::FixedProcessId) { FIXED } else { process() }
 }
 

@@ -12,7 +12,7 @@ pub struct Witness {
     pub parties: Vec<Party>,
     /// The accesses that conflicted, and the calls between them and their parties.
     pub data: Vec<SiteKey>,
-    /// Whether no mutex of the program will do.
+    /// Whether it needs one lock for the whole process: neither a mutex of the program nor a lock for each object will do.
     pub needs_lock: bool,
     /// Whether its lock need not span the callbacks that its parties make without a mutex.
     pub ends_at_callbacks: bool,

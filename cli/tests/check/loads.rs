@@ -189,6 +189,37 @@ long take_urgent(void) { return draw(1); }
     passes(&sandbox, "urgent");
 }
 
+const TILLS: &str = "struct book { long next; };
+struct till { long sales; struct book *book; };
+static struct till *tills[2];
+__attribute__((constructor)) static void start(void) {
+  struct book *book = calloc(1, sizeof *book);
+  for (int n = 0; n < 2; n++) tills[n] = calloc(1, sizeof(struct till)), tills[n]->book = book;
+}
+static long sell(struct till *till) { long own = till->sales; WORK till->sales = own + 1; return own; }
+static long enter(struct till *till) { long own = till->book->next; WORK till->book->next = own + 1; return own; }
+long take(void) { return sell(tills[0]); }
+long take_other(void) { long own = tills[1]->sales; WORK tills[1]->sales = own + 1; return own; }
+long take_shared(void) { return enter(tills[rand() % 2]); }
+";
+
+#[test]
+fn a_repair_locks_each_object_by_itself() {
+    let sandbox = library(TILLS);
+    repaired(&sandbox).has(0, &["protects till.sales, per object"]);
+    client(&sandbox, "other", ["take_other"; 2]);
+    passes(&sandbox, "other");
+    sandbox.shell("rm dist/libn.so; atomfix harden libn.so -o dist/libn.so").has(0, &["per object"]);
+    passes(&sandbox, "load");
+}
+
+#[test]
+fn a_repair_covers_data_that_two_objects_share() {
+    let sandbox = library(TILLS);
+    client(&sandbox, "load", ["take_shared"; 2]);
+    repaired(&sandbox);
+}
+
 /// The waiter misses a signal only if it is held up just before its wait, as it is with `SLOW`. The race on `next` is what fails the load.
 #[test]
 fn a_repair_that_leaves_a_lost_wake_up_is_not_confirmed() {

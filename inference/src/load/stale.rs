@@ -49,14 +49,9 @@ pub(super) fn stale(holds: &Holds<'_>, table: &Table<'_>, stack: &Frames, others
             let mut writes = if is_locked[1] { locked } else { bare };
             let is_seen = writes.iter().any(is_running);
             writes.retain(|point| !is_seen || is_running(point));
-            suspects.extend((!reads.is_empty() && !writes.is_empty()).then_some(Suspect {
-                uses,
-                depth,
-                reads,
-                writes,
-                is_seen,
-                is_locked,
-            }));
+            if !reads.is_empty() && !writes.is_empty() {
+                suspects.push(Suspect { uses, depth, reads, writes, is_seen, is_locked });
+            }
         }
     }
     let rank = |own: &Suspect<'_, '_>| (own.is_locked.contains(&true), own.is_seen, Reverse(own.depth));

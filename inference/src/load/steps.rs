@@ -65,18 +65,21 @@ pub enum Cut {
     Callbacks,
     /// One of its witnesses that have no race.
     Witness(usize),
+    /// That threads which use separate objects wait for each other.
+    Objects,
 }
 
 impl Repair {
     pub fn cuts(&self) -> Vec<Cut> {
         let spare = (0..self.synchronized.len()).filter(|_| self.witnesses.len() > 1);
-        [Cut::Callbacks].into_iter().chain(spare.map(Cut::Witness)).collect()
+        [Cut::Callbacks].into_iter().chain(spare.map(Cut::Witness)).chain([Cut::Objects]).collect()
     }
 
     pub fn cut(&mut self, cut: Cut) {
         match cut {
             Cut::Callbacks => self.witnesses.iter_mut().for_each(|witness| witness.ends_at_callbacks = true),
             Cut::Witness(n) => self.witnesses.retain(|witness| witness.data != self.synchronized[n]),
+            Cut::Objects => self.witnesses.iter_mut().filter(|own| own.scratch.is_empty()).for_each(|own| own.needs_lock = false),
         }
     }
 }

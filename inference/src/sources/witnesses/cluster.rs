@@ -116,7 +116,7 @@ fn clusters<'a>(holds: &'a Holds<'a>, uses: &Table<'a>, witnesses: Vec<&'a Witne
         let used = witnessed(context, uses, &own);
         let parties = Vec::from_iter(witness.parties.iter().map(|party| points(context, &party.sites)));
         let has_no_mutex = witness.parties.iter().all(|party| party.is_at_fault && party.lock.is_empty());
-        let record = (has_no_mutex && !witness.needs_lock && !witness.is_of_load).then(|| object::record(holds, &used, &own, &parties));
+        let record = (has_no_mutex && !witness.needs_lock).then(|| object::record(holds, &used, &own, &parties));
         // A witness has run all users of its scratch variables. Its other nodes are in helpers that are handed their addresses.
         let others = used.into_iter().filter(|uses| witness.scratch.is_empty() && !uses.is_generic);
         let (mut data, record): (BTreeSet<Point>, _) =
@@ -304,7 +304,9 @@ impl<'a> Cluster<'a> {
         // A caller that keeps the mutex covers it, at less cost than an injected lock.
         let leads_here = self.holds.context.leads_to(member.points.clone());
         let mut keeping = self.members.iter().filter(|(key, own)| key.1 && !own.may_begin_unlocked);
-        let is_optional = member.is_sibling || keeping.any(|(key, own)| own.points.iter().any(|&at| at.0 == key.0 && leads_here(at)));
+        // A load's repair has had one lock for all objects, and must cover no less with one for each.
+        let is_spare = member.is_sibling && !(member.is_whole && self.record.is_some());
+        let is_optional = is_spare || keeping.any(|(key, own)| own.points.iter().any(|&at| at.0 == key.0 && leads_here(at)));
         let stacks = member.callers.iter().map(|stack| stack.iter().map(|&call| (call, !self.avoids(function, call))).collect()).collect();
         Entry::Takes(Taking { nodes: self.firsts(&member.points).map(|first| vec![first]).collect(), stacks, is_optional })
     }

@@ -65,21 +65,23 @@ pub enum Cut {
     Callbacks,
     /// One of its witnesses that have no race.
     Witness(usize),
-    /// That threads which use separate objects wait for each other.
+    /// One lock for all objects. Not beside the program's mutex, which would take its place and may cover less.
     Objects,
 }
 
 impl Repair {
     pub fn cuts(&self) -> Vec<Cut> {
         let spare = (0..self.synchronized.len()).filter(|_| self.witnesses.len() > 1);
-        [Cut::Callbacks].into_iter().chain(spare.map(Cut::Witness)).chain([Cut::Objects]).collect()
+        let is_plain = |own: &StoredWitness| own.needs_lock && own.scratch.is_empty() && own.parties.iter().all(|party| party.at_fault);
+        let objects = self.witnesses.iter().all(is_plain).then_some(Cut::Objects);
+        [Cut::Callbacks].into_iter().chain(spare.map(Cut::Witness)).chain(objects).collect()
     }
 
     pub fn cut(&mut self, cut: Cut) {
         match cut {
             Cut::Callbacks => self.witnesses.iter_mut().for_each(|witness| witness.ends_at_callbacks = true),
             Cut::Witness(n) => self.witnesses.retain(|witness| witness.data != self.synchronized[n]),
-            Cut::Objects => self.witnesses.iter_mut().filter(|own| own.scratch.is_empty()).for_each(|own| own.needs_lock = false),
+            Cut::Objects => self.witnesses.iter_mut().for_each(|witness| witness.needs_lock = false),
         }
     }
 }
@@ -136,9 +138,6 @@ pub(super) fn finish(Context { code, .. }: &Context<'_>, subject: Subject<'_>, w
     let sites = witness.parties.iter().flat_map(|party| party.sites.iter().chain(&party.callers).chain(&party.lock));
     let sites: BTreeSet<SiteKey> = sites.chain(&witness.data).copied().gather();
     let functions: BTreeSet<FunctionId> = sites.iter().filter_map(function).gather();
-    for (position, site) in functions.into_iter().flat_map(|own| positions(code.program.function(own), subject.plain_name)) {
-        if sites.contains(&site) {
-            witness.positions.entry(position).or_default().insert(site);
-        }
-    }
+    let all = functions.into_iter().flat_map(|own| positions(code.program.function(own), subject.plain_name));
+    all.filter(|(_, site)| sites.contains(site)).for_each(|(at, site)| _ = witness.positions.entry(at).or_default().insert(site));
 }

@@ -199,7 +199,8 @@ __attribute__((constructor)) static void start(void) {
 static long sell(struct till *till) { long own = till->sales; WORK till->sales = own + 1; return own; }
 static long enter(struct till *till) { long own = till->book->next; WORK till->book->next = own + 1; return own; }
 long take(void) { return sell(tills[0]); }
-long take_other(void) { long own = tills[1]->sales; WORK tills[1]->sales = own + 1; return own; }
+static long refund(struct till *till) { long own = till->sales; WORK till->sales = own + 1; return own; }
+long take_other(void) { return refund(tills[1]); }
 long take_shared(void) { return enter(tills[rand() % 2]); }
 ";
 
@@ -211,6 +212,15 @@ fn a_repair_locks_each_object_by_itself() {
     passes(&sandbox, "other");
     sandbox.shell("rm dist/libn.so; atomfix harden libn.so -o dist/libn.so").has(0, &["per object"]);
     passes(&sandbox, "load");
+}
+
+#[test]
+fn a_repair_keeps_one_lock_where_an_untested_function_is_not_given_the_object() {
+    let sandbox =
+        library(&TILLS.replace("return refund(tills[1]);", "long own = tills[1]->sales; WORK tills[1]->sales = own + 1; return own;"));
+    repaired(&sandbox).has(0, &["protects till.sales\n", "(take_other)"]);
+    client(&sandbox, "other", ["take_other"; 2]);
+    passes(&sandbox, "other");
 }
 
 #[test]

@@ -163,10 +163,10 @@ impl Referee<'_> {
         }
     }
 
-    /// Whether a connection has done what its client does next.
+    /// Whether a connection has done what its client does next. It may have been named for a client that has yet to connect.
     fn fits(&self, side: &Side) -> bool {
-        let next = self.events.iter().find(|event| event.what.client() == side.client && event.what.is_request());
-        next.is_some_and(|event| self.is_asked(side, &event.what))
+        let mut own = self.events.iter().map(|event| &event.what).filter(|what| what.client() == side.client);
+        own.find(|what| what.is_request() && !matches!(what, What::Connects(_))).is_some_and(|what| self.is_asked(side, what))
     }
 
     /// Gives a connection the name of another client, if it has done what that one does next, and not what its own does.
@@ -285,3 +285,6 @@ impl Relay for Referee<'_> {
         self.verdict.is_none() && !(self.is_over)()
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -11,7 +11,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 #define LOCKED(code) pthread_mutex_lock(&mutex); code; pthread_mutex_unlock(&mutex)
 ";
 /// Its threads draw numbers, first with `FIRST` and then with `SECOND`. Each must come once.
-const LOAD: &str = "#include <pthread.h>
+pub(super) const LOAD: &str = "#include <pthread.h>
 #include <unistd.h>
 long FIRST(void), SECOND(void);
 static _Atomic char drawn[2][1 << 17];

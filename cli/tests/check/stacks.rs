@@ -1,6 +1,6 @@
 //! Repairs from what people paste into bug reports. Each library spends nearly all its time inside its bug, as those of `loads` do.
 
-use super::loads::{client, library, passes};
+use super::loads::{LOAD, client, library, passes};
 use super::sandbox::{Said, Sandbox};
 
 /// `walk` reads the list in lines 9 to 12, without the mutex under which `renew` frees it in line 17.
@@ -118,6 +118,67 @@ fn a_hang_or_an_inversion_gets_a_gate_in_all_code_that_nests_its_mutexes() {
 fn a_thread_that_only_waits_does_not_explain_the_crash_of_another() {
     let crash = "Thread 1 received signal SIGABRT, Aborted.\n#0  take () at n.c:16\n";
     harden(&library(INVERTED), &format!("{crash}{WAITS_UP}")).refused("depends on no global or field");
+}
+
+#[test]
+fn a_thread_that_waits_in_a_join_is_no_writer() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "app.c",
+        "#include <pthread.h>
+#include <stdlib.h>
+static struct list { long *items; int count; } *current;
+static void add(struct list *list) { list->items = realloc(list->items, 8 * ++list->count); }
+static void *work(void *none) { add(current); return none; }
+int main(void) {
+  pthread_t threads[2];
+  current = calloc(1, sizeof *current);
+  for (int i = 0; i < 2; i++) pthread_create(&threads[i], 0, work, 0);
+  for (int i = 0; i < 2; i++) pthread_join(threads[i], 0);
+}
+",
+    );
+    let crash = "Thread 2 received signal SIGABRT, Aborted.\n#0  add () at app.c:4\n#1  0x00007f01 in work () at app.c:5\n";
+    sandbox.write("log", format!("{crash}Thread 1 (Thread 0x7f04 (LWP 7)):\n#0  main () at app.c:10\n"));
+    sandbox
+        .shell("atomfix cc -g -O2 -pthread app.c -o app; atomfix harden ./app -o app.hard --race-report log")
+        .has(0, &["(add) uses list."]);
+}
+
+#[test]
+fn a_crash_in_a_loop_over_what_a_getter_returns_repairs_the_whole_loop() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "n.cpp",
+        "#include <atomic>
+#include <cstdlib>
+#include <list>
+#include <mutex>
+static struct Marks {
+  std::mutex mutex; std::list<long> marks{1};
+  const std::list<long> &all() { return marks; }
+  void renew() { std::lock_guard<std::mutex> guard(mutex); marks.front() = 0; marks.pop_front(); marks.push_back(1); }
+} one;
+static void walk() {
+  for (const long &mark : one.all()) {
+    for (volatile int turn = 0; turn < 3000; turn = turn + 1) {}
+    if (mark != 1) abort();
+  }
+}
+static std::atomic<long> tickets;
+extern \"C\" long take() { long own = tickets++; if (own % 2) walk(); else one.renew(); return own; }
+",
+    );
+    sandbox.write("load.c", LOAD);
+    sandbox.shell("mkdir dist; atomfix c++ -g -O2 -pthread -fPIC -shared n.cpp -o libn.so").good();
+    client(&sandbox, "load", ["take"; 2]);
+    harden(&sandbox, "Thread 2 received signal SIGSEGV, Segmentation fault.\n#0  walk () at n.cpp:11\n").has(0, &["1 of 1 reported bug"]);
+    passes(&sandbox, "load");
+}
+
+#[test]
+fn a_frame_may_have_a_linkage_name() {
+    harden(&library(LIST), &CRASH.replace("in walk ", "in _ZL4walkv ")).has(0, &["likely cause: n.c:9 (walk) uses nodes"]);
 }
 
 #[test]

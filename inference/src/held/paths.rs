@@ -242,7 +242,8 @@ impl<'a> Paths<'a> {
 
     /// The nodes that use a global or a field, or what the function has derived from it.
     pub(crate) fn dependents(&self, place: &Place) -> BTreeSet<NodeId> {
-        self.users(self.pointers_to(place), &|_, _| true)
+        let returned = self.accessed.iter().filter(|(_, getter)| getter.place == Some(place)).map(|(&result, _)| result);
+        self.users(self.pointers_to(place).chain(returned), &|_, _| true)
     }
 
     /// The global or field that a pointer points to.

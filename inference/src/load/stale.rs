@@ -4,6 +4,8 @@
 
 use std::cmp::Reverse;
 
+use model::external::SyncOp;
+
 use crate::held::holds::Holds;
 use crate::observed::code::Point;
 use crate::observed::operands::source_name;
@@ -34,7 +36,9 @@ struct Suspect<'t, 'a> {
 pub(super) fn stale(holds: &Holds<'_>, table: &Table<'_>, stack: &Frames, others: &[Frames]) -> Result<Stale, String> {
     let (context, code) = (holds.context, &holds.context.code);
     let is_locked = |point: &Point| context.is_within(*point, |at| holds.is_locked(at));
-    let is_running = |point: &Point| others.iter().flatten().flatten().any(|frame| frame.0 == point.0);
+    // A thread that waits in a join mostly made its writes before it started the others.
+    let is_at_work = |stack: &&Frames| stack[0].iter().all(|&at| code.sync(at) != Some(SyncOp::Join));
+    let is_running = |point: &Point| others.iter().filter(is_at_work).flatten().flatten().any(|frame| frame.0 == point.0);
     let mut suspects = Vec::new();
     for (depth, nodes) in stack.iter().enumerate() {
         let Some(&(function, _)) = nodes.first() else { continue };

@@ -139,5 +139,7 @@ pub(super) fn finish(Context { code, .. }: &Context<'_>, subject: Subject<'_>, w
     let sites: BTreeSet<SiteKey> = sites.chain(&witness.data).copied().gather();
     let functions: BTreeSet<FunctionId> = sites.iter().filter_map(function).gather();
     let all = functions.into_iter().flat_map(|own| positions(code.program.function(own), subject.plain_name));
-    all.filter(|(_, site)| sites.contains(site)).for_each(|(at, site)| _ = witness.positions.entry(at).or_default().insert(site));
+    for (position, site) in all.filter(|(_, site)| sites.contains(site)) {
+        witness.positions.entry(position).or_default().insert(site);
+    }
 }

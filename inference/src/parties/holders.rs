@@ -150,13 +150,7 @@ impl<'a> Builder<'a> {
         // A critical section that fails to exclude still shows what the program means to be atomic.
         if self.step.2 == Guard::New {
             let is_section = |&point: &Point| scope.holds.is_locked(point) && scope.context.execution.at(point).ran;
-            let locking = self
-                .leading
-                .by_function
-                .iter()
-                .filter(|(_, own)| own.keys().any(is_section))
-                .map(|(&function, _)| function)
-                .collect::<Set<_>>();
+            let locking = Set::from_iter(self.leading.iter().map(|(point, _)| point).filter(is_section).map(|(function, _)| function));
             let inner = holders.iter().filter(|&function| !locking.contains(function));
             holders.extend(Vec::from_iter(inner.flat_map(|function| self.nearest(function, &locking))));
         }

@@ -86,17 +86,17 @@ impl<'a> Lines<'a> {
         lines
     }
 
-    /// The nodes of a frame's function, in the file whose path ends most like its own.
+    /// The nodes of a frame's function, in the file whose path ends most like its own. A debugger may fail to demangle the name.
     fn in_function(&self, frame: &Frame) -> Vec<Located<'a>> {
+        let plain = (self.plain_name)(&frame.function);
         if frame.file.is_empty() {
-            let named = self.by_name.get(&bare_name(&(self.plain_name)(&frame.function))).filter(|_| !frame.function.is_empty());
+            let named = self.by_name.get(&bare_name(&plain)).filter(|_| !frame.function.is_empty());
             return named.into_iter().flatten().flat_map(|function| located(function)).collect();
         }
-        let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
-        let words: BTreeSet<&str> = frame.function.split(|letter| !is_word(letter)).collect();
-        let is_named = |own: &Located<'_>| {
-            own.at.function.split(|letter| !is_word(letter)).find(|word| !word.is_empty()).is_some_and(|name| words.contains(name))
-        };
+        let is_break = |letter: char| !letter.is_alphanumeric() && letter != '_';
+        let words: BTreeSet<&str> = frame.function.split(is_break).chain(plain.split(is_break)).collect();
+        let first_word = |own: &Located<'a>| own.at.function.split(is_break).find(|word| !word.is_empty());
+        let is_named = |own: &Located<'a>| first_word(own).is_some_and(|name| words.contains(name));
         let in_file = Path::new(&frame.file).file_name().and_then(|name| self.by_file.get(name));
         let mut found = Vec::from_iter(in_file.into_iter().flatten().copied().filter(is_named));
         let common = |own: &Located<'_>| own.at.file.rsplit('/').zip(frame.file.rsplit('/')).take_while(|(a, b)| a == b).count();

@@ -178,8 +178,7 @@ fn replayable(
     let runner = Runner::build(subject, build, &[], limits, observer)?;
     let store = |recording: &Recording| stored::write(&runner.subject.project, recording);
     let naming = |path: &Path| [&words[1..], &[OsString::from_iter([ARGUMENT.as_ref(), path.as_os_str()])]].concat();
-    let (mut why, mut best) =
-        ("the server responds differently to the same requests each time, as with TLS or session tokens".to_owned(), None);
+    let (mut why, mut best) = ("its responses then differ from the recorded ones, as with TLS or session tokens".to_owned(), None);
     for keeps_time in [false, true] {
         recording.keeps_time = keeps_time;
         let path = store(&recording)?;
@@ -203,13 +202,8 @@ fn replayable(
         // What cannot be removed only takes room.
         let _ = std::fs::remove_file(path);
     }
-    let refused = || {
-        Failure::usage(
-            format!("{name}: its clients cannot be replayed: {why}"),
-            "`check --swap` and `profile --swap` then pause its real threads",
-        )
-    };
-    let (_, is_quick) = best.ok_or_else(refused)?;
+    let next = "`check --swap` and `profile --swap` then pause its real threads";
+    let (_, is_quick) = best.ok_or_else(|| Failure::usage(format!("{name}: its clients cannot be replayed: {why}"), next))?;
     let doubt = recording.doubt.take().unwrap_or_else(|| Doubt { runs: Runs::Passed, why: CANNOT_JUDGE.to_owned() });
     let guess = if doubt.runs == Runs::Passed { "; its requests may differ from run to run" } else { "" };
     observer(Event::Warning(&format!(

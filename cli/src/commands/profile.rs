@@ -122,7 +122,9 @@ pub(crate) fn run(arguments: Arguments, detail: Detail) -> anyhow::Result<ExitCo
         return Ok(Exit::Clean.into());
     }
     profiled.stored?;
-    done.unrepaired().iter().try_for_each(|left| driver::profile::store_unrepaired(&options.program, options.tree, left))?;
+    if let Some(left) = done.unrepaired() {
+        driver::profile::store_unrepaired(&options.program, options.tree, &left)?;
+    }
     if !arguments.no_experiments {
         driver::profile::store_cut_short(&options.program, options.tree, &done.cut_short())?;
     }

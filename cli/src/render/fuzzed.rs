@@ -13,7 +13,7 @@ pub(crate) fn show(options: &Options, Profiled { tally, fuzzed, program, .. }: &
     let verdict = if tally.failed.is_empty() { "no failure found (incomplete search)" } else { "the command failed" };
     println!("{}: {verdict}\n  assetfuzzer on real threads: {}", options.program.display(), tally.outcome());
     let (tried, all) = (fuzzed.candidates - fuzzed.left, counted(fuzzed.candidates, "prediction"));
-    println!("  note: tried {tried} of {all}; {} were confirmed", fuzzed.created.len());
+    println!("  note: tried {tried} of {all}; the predicted interleaving occurred in {}", fuzzed.created.len());
     let positions = Positions::new(program);
     for (ending, traps) in fuzzed.failures.iter().take(detail.room(FAILURES_SHOWN)) {
         println!("\nerror: a directed run failed ({ending})");

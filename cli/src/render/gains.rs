@@ -51,8 +51,8 @@ pub(super) fn gains(failures: &[String], plan: &Plan, limits: &Limits) -> Vec<(R
         lines.push((Rank::Result, format!("NOTHING IS PROTECTED{why}")));
     }
     let classes = [
-        (Rank::Remark, "protected under any load", always),
-        (Rank::Remark, "protected within the limits below", limited),
+        (Rank::Remark, "locked under any load", always),
+        (Rank::Remark, "locked within the limits below", limited),
         (Rank::Remark, "covered only by precautions, which can pause", precautions),
         (Rank::Warning, "not protected", refused),
     ];

@@ -91,10 +91,7 @@ pub(crate) fn show_reported(
     if *races == 0 {
         return;
     }
-    out.add(
-        Rank::Result,
-        format!("{repaired} of {} got a repair, which only a load that fails can confirm", counted(*races, "reported bug")),
-    );
+    out.add(Rank::Result, format!("{repaired} of {} got a repair; to confirm it, run what failed again", counted(*races, "reported bug")));
     out.extend(
         Rank::Warning,
         causes.iter().map(|cause| format!("  {cause}")).chain(reasons.iter().map(|why| format!("  no repair: {why}"))),

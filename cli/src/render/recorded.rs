@@ -29,7 +29,7 @@ pub(super) fn show(out: &mut Summary, recorded: &Recorded) {
         lines.push(format!("  not explored: {}{}: {why}", commands[..shown].join("; "), more.unwrap_or_default()));
     }
     if *explored == 0 && !unexplored.is_empty() && !recorded.has_clients {
-        lines.push("  help: a server is explored with its clients by `atomfix profile SERVER --swap -- COMMAND`".to_owned());
+        lines.push("  help: a server is explored only with `profile SERVER --swap`, and if its clients can be replayed".to_owned());
     }
     lines.extend(failed.iter().map(|(command, how)| {
         if recorded.has_clients { format!("  fails: {how}; to reproduce: {command}") } else { format!("  fails: {command}: {how}") }

@@ -203,7 +203,7 @@ fn the_summary_begins_with_the_failure_that_was_repaired() {
     sandbox.shell("atomfix profile ./app --seed 1").has(0, &[]);
     let said = summary();
     assert!(
-        said.starts_with("repaired: assert at app.c:47\nprotected under any load: 1 region with a failure or a [[require]] entry"),
+        said.starts_with("repaired: assert at app.c:47\nlocked under any load: 1 region with a failure or a [[require]] entry"),
         "{said}"
     );
     sandbox.write("atomfix.toml", "[[ignore]]\nvariable = \"next_job\"\n");

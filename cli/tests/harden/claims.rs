@@ -31,7 +31,7 @@ int main(int count, char **words) {
 }
 ";
 const POSIX: [&str; 3] = ["pthread_mutex_t", "pthread_mutex_lock", "pthread_mutex_unlock"];
-const FIRM: &str = "protected under any load";
+const FIRM: &str = "locked under any load";
 
 fn tickets([mutex, lock, unlock]: [&str; 3], setup: &str, between: &str) -> String {
     [("MUTEX", mutex), ("UNLOCK", unlock), ("LOCK", lock), ("SETUP", setup), ("BETWEEN", between)]

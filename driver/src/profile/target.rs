@@ -47,7 +47,10 @@ impl Target {
         let project = Project::open(&options.program, observer)?;
         let named = Linked::open(&project.program)?;
         if let Some(hardened) = &named.capture.record.hardened {
-            let next = format!("profile its original: atomfix profile {}", pasted(&hardened.original));
+            let next = match options.fuzzing {
+                Some(_) => format!("real threads can be paused only in its original, {}", pasted(&hardened.original)),
+                None => format!("profile its original: atomfix profile {}", pasted(&hardened.original)),
+            };
             return Err(Failure::usage(format!("{}: this is a hardened program", project.name()), next));
         }
         if named.is_library() && (options.arguments.is_empty() || options.paper) {

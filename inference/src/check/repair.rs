@@ -106,7 +106,7 @@ fn judge_with(program: &Program, plan: &Plan, effects: &Effects) -> (Certificate
     }
     let own_cycles = order.rungs.iter().filter(|(_, why)| *why == Some(Unordered::Program));
     let limits =
-        own_cycles.map(|(locks, why)| format!("possible deadlock that hardening leaves as it is: {}", rung(plan, &effects, locks, *why)));
+        own_cycles.map(|(locks, why)| format!("possible deadlock, unless a gate lock covers it: {}", rung(plan, &effects, locks, *why)));
     (certificate(plan, &effects, &order, wrong, limits.collect()), tiers)
 }
 
